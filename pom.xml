@@ -55,16 +55,16 @@
     <groups>none()</groups>
     <!-- The Java runtime that runs the tests; empty means the one that runs Maven. -->
     <fabric.test.java/>
-    <!-- The number of processes that run test classes at once. Each takes seconds to warm up, so only modules
-         whose tests mostly wait have more. -->
+    <!-- The number of parallel test JVMs. Each takes seconds to warm up, so only modules whose tests mostly wait use
+         more. -->
     <fabric.test.forks>2</fabric.test.forks>
-    <!-- The name of a jar on the module path. -->
+    <!-- The jar's Automatic-Module-Name. -->
     <module.name>io.wgfabric.unpublished</module.name>
-    <!-- Only what is shipped as a program has an SBOM; the libraries have their POMs. -->
+    <!-- Only the executable distributions have an SBOM; libraries are described by their POMs. -->
     <cyclonedx.skip>true</cyclonedx.skip>
-    <!-- -Djacoco.skip=false writes reports of coverage to target/site. -->
+    <!-- -Djacoco.skip=false writes coverage reports to target/site. -->
     <jacoco.skip>true</jacoco.skip>
-    <!-- Set by the coverage agent; empty where it does not run. -->
+    <!-- Set by the JaCoCo plugin; empty when coverage is disabled. -->
     <jacoco.argLine/>
 
     <accp.version>2.5.0</accp.version>
@@ -79,7 +79,7 @@
     <jackson.version>3.2.4</jackson.version>
     <jackson2.version>2.22.4</jackson2.version>
     <javalin.version>7.2.3</javalin.version>
-    <!-- The Jetty that Javalin was released with; both move together. -->
+    <!-- Must match the Jetty version of the Javalin release. -->
     <jetty.version>12.1.12</jetty.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jgroups.version>5.5.7.Final</jgroups.version>
@@ -98,11 +98,11 @@
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
-    <!-- The newest whose driver runs on Debian 12's node, which is version 18. -->
+    <!-- The latest version whose driver runs on Debian 12's Node.js 18. -->
     <playwright.version>1.61.0</playwright.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
     <zxing.version>3.5.4</zxing.version>
-    <!-- The one that Jetty brings. -->
+    <!-- Must match Jetty's Servlet API version. -->
     <servlet.version>6.0.0</servlet.version>
     <slf4j.version>2.0.20</slf4j.version>
     <spring-boot.version>4.2.1</spring-boot.version>
@@ -112,8 +112,7 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- These versions are those of fabric-bom, which cannot be imported here: a part of the project would not build
-           alone. -->
+      <!-- Duplicates fabric-bom. Importing it would break partial builds with -pl. -->
       <dependency>
         <groupId>io.wgfabric</groupId>
         <artifactId>fabric-api</artifactId>
@@ -294,7 +293,7 @@
         <artifactId>testcontainers</artifactId>
         <version>${testcontainers.version}</version>
         <exclusions>
-          <!-- This one is older than Jackson 3 needs. -->
+          <!-- Too old for Jackson 3. -->
           <exclusion>
             <groupId>com.fasterxml.jackson.core</groupId>
             <artifactId>jackson-annotations</artifactId>
@@ -316,7 +315,7 @@
         <artifactId>playwright</artifactId>
         <version>${playwright.version}</version>
         <exclusions>
-          <!-- This is 200 MB of node for every system; the tests use the machine's own. -->
+          <!-- 200 MB of Node.js binaries for all platforms; the tests use the system's Node.js. -->
           <exclusion>
             <groupId>com.microsoft.playwright</groupId>
             <artifactId>driver-bundle</artifactId>
@@ -332,7 +331,7 @@
         <artifactId>playwright</artifactId>
         <version>${axe.version}</version>
         <exclusions>
-          <!-- Only the script in this library is used. -->
+          <!-- Only the bundled axe-core script is used. -->
           <exclusion>
             <groupId>*</groupId>
             <artifactId>*</artifactId>
@@ -461,7 +460,7 @@
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <!-- Without this, each way to put a text together is a class that every start makes anew. -->
+            <!-- Avoids generating a class at startup for each form of string concatenation. -->
             <arg>-XDstringConcat=inline</arg>
           </compilerArgs>
         </configuration>
@@ -497,9 +496,9 @@
           <jvm>${fabric.test.java}</jvm>
           <trimStackTrace>false</trimStackTrace>
           <forkCount>${fabric.test.forks}</forkCount>
-          <!-- The packages whose tests wait longest (server, wireguard, world) begin, and the others fill the time. -->
+          <!-- Starts the slowest packages (server, wireguard, world) first, to balance the forks. -->
           <runOrder>reversealphabetical</runOrder>
-          <!-- C2 would compile for longer than the tests then run. -->
+          <!-- The tests are too short to benefit from the C2 compiler. -->
           <argLine>@{jacoco.argLine} -Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.net.preferIPv4Stack=true -Dfabric.test.fork=${surefire.forkNumber}</argLine>
           <!-- Results must not depend on the terminal that Maven runs in. -->
           <excludedEnvironmentVariables>NO_COLOR</excludedEnvironmentVariables>
@@ -602,7 +601,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- Adds what Maven Central demands, and compares the API with the last release; .ci/release runs it. -->
+    <!-- Adds what Maven Central requires, and compares the API with the last release; .ci/release runs it. -->
     <profile>
       <id>release</id>
       <build>
@@ -631,7 +630,7 @@
             <version>0.27.0</version>
             <configuration>
               <parameter>
-                <!-- These are the packages and classes whose compatibility docs/EMBEDDING.md promises. -->
+                <!-- The API for which docs/EMBEDDING.md guarantees compatibility. -->
                 <includes>
                   <include>io.wgfabric.api</include>
                   <include>io.wgfabric.test</include>
@@ -680,14 +679,14 @@
         </plugins>
       </build>
     </profile>
-    <!-- mvn -Pdist -pl dist -am package -Dmaven.test.skip: makes the archive and the Debian package in dist/target. -->
+    <!-- mvn -Pdist -pl dist -am package -Dmaven.test.skip: builds the tarball and the Debian package in dist/target. -->
     <profile>
       <id>dist</id>
       <modules>
         <module>dist</module>
       </modules>
     </profile>
-    <!-- Lets exec:exec@bench pass over the modules that scale-tests depends on. -->
+    <!-- Makes exec:exec@bench skip the modules that scale-tests depends on. -->
     <profile>
       <id>bench</id>
       <build>
@@ -703,7 +702,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- A test that is selected by name runs whatever its tag is. -->
+    <!-- A test selected with -Dtest runs regardless of its tags. -->
     <profile>
       <id>named-test</id>
       <activation>

@@ -11,7 +11,7 @@
 
   <artifactId>dist</artifactId>
   <packaging>pom</packaging>
-  <description>What is installed: an archive for every Linux, and a package for Debian. A part of the build with -Pdist alone.</description>
+  <description>The Linux tarball and the Debian package. Built only with -Pdist.</description>
 
   <properties>
     <cyclonedx.skip>false</cyclonedx.skip>
@@ -26,7 +26,7 @@
       <groupId>io.wgfabric</groupId>
       <artifactId>simulation</artifactId>
       <exclusions>
-        <!-- A lab in containers needs images, which are made from the sources. -->
+        <!-- The container lab needs images that can only be built from source. -->
         <exclusion>
           <groupId>org.testcontainers</groupId>
           <artifactId>testcontainers</artifactId>
@@ -37,14 +37,14 @@
 
   <build>
     <plugins>
-      <!-- These run in this order: each takes what the one before it made. -->
+      <!-- Order matters: each plugin uses the output of the previous one. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
-          <!-- Libraries that an earlier build left might be of another version. -->
+          <!-- Removes stale jars of earlier builds. -->
           <execution>
-            <id>anew</id>
+            <id>clean-stale-jars</id>
             <phase>initialize</phase>
             <goals>
               <goal>clean</goal>

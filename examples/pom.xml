@@ -10,10 +10,10 @@
   </parent>
 
   <artifactId>examples</artifactId>
-  <description>A shop for edge boxes that embeds the library, on the JDK's server and on Spring Boot.</description>
+  <description>Example application that embeds the library: a store for edge devices, on the JDK HTTP server and on Spring Boot.</description>
 
   <properties>
-    <!-- Spring logs through commons-logging, which the library's own modules must not have. -->
+    <!-- Spring needs commons-logging, which is banned in the library modules. -->
     <enforcer.skip>true</enforcer.skip>
   </properties>
 

@@ -11,7 +11,7 @@
 
   <artifactId>fabric-agent</artifactId>
   <name>WireGuard Fabric Agent</name>
-  <description>The agent on a node: join, verify, reconcile WireGuard interfaces, watch, rotate, heartbeat.</description>
+  <description>The node agent: joins a cluster, watches and verifies netmaps, reconciles WireGuard interfaces, rotates keys and sends heartbeats.</description>
 
   <properties>
     <module.name>io.wgfabric.agent</module.name>
@@ -27,7 +27,7 @@
       <groupId>dnsjava</groupId>
       <artifactId>dnsjava</artifactId>
     </dependency>
-    <!-- dnsjava would bring version 1.7 into an application, with which Spring Boot does not start. -->
+    <!-- Overrides dnsjava's SLF4J 1.7, which prevents Spring Boot from starting. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
@@ -46,7 +46,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <environmentVariables>
-            <!-- SubprocessEnvironmentTest looks for it in what an agent starts. -->
+            <!-- SubprocessEnvironmentTest checks that the agent's subprocesses do not inherit this variable. -->
             <FABRIC_CANARY>for the agent alone</FABRIC_CANARY>
           </environmentVariables>
         </configuration>

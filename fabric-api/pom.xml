@@ -11,7 +11,7 @@
 
   <artifactId>fabric-api</artifactId>
   <name>WireGuard Fabric API</name>
-  <description>What an application sees: values, commands, events, rejections and the Fabric interface.</description>
+  <description>The public API: value types, commands, events, rejections and the Fabric interface.</description>
 
   <properties>
     <module.name>io.wgfabric.api</module.name>

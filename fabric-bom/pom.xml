@@ -3,14 +3,14 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- This has no parent, so that a project that imports it gets the versions below, and not those of the build. -->
+  <!-- No parent, so that importing this BOM does not also import the build's dependency versions. -->
   <groupId>io.wgfabric</groupId>
   <artifactId>fabric-bom</artifactId>
   <version>0.2.0</version>
   <packaging>pom</packaging>
 
   <name>WireGuard Fabric BOM</name>
-  <description>The versions of all published modules of WireGuard Fabric, which belong together.</description>
+  <description>Bill of materials for the published WireGuard Fabric modules.</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -78,7 +78,7 @@
   <build>
     <pluginManagement>
       <plugins>
-        <!-- This makes "mvn spotless:apply" known here too; there is nothing to format. -->
+        <!-- Lets "mvn spotless:apply" resolve in this module, which has nothing to format. -->
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>

@@ -26,7 +26,7 @@
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>
-    <!-- Jackson2Module is for applications that have this. -->
+    <!-- Jackson2Module is for applications that already use Jackson 2. -->
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>

@@ -31,7 +31,7 @@
       <groupId>org.jgroups</groupId>
       <artifactId>jgroups-raft</artifactId>
     </dependency>
-    <!-- Nothing uses this, but the module descriptor of jgroups-raft requires it, and its POM does not bring it. -->
+    <!-- Unused, but the module descriptor of jgroups-raft requires it although its POM marks it optional. -->
     <dependency>
       <groupId>io.mashona</groupId>
       <artifactId>mashona-logwriting</artifactId>

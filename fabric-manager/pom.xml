@@ -11,7 +11,7 @@
 
   <artifactId>fabric-manager</artifactId>
   <name>WireGuard Fabric Manager</name>
-  <description>A whole manager without an HTTP server: its folder, its duties, and its REST interface as a handler to mount.</description>
+  <description>The manager, independent of any HTTP server: data directory, background tasks, and the REST API as a mountable handler.</description>
 
   <properties>
     <module.name>io.wgfabric.manager</module.name>

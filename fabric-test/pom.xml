@@ -11,7 +11,7 @@
 
   <artifactId>fabric-test</artifactId>
   <name>WireGuard Fabric Test Helpers</name>
-  <description>A clock and peers for the unit tests of applications that embed the library.</description>
+  <description>A test clock and test peers for unit testing applications that embed the library.</description>
 
   <properties>
     <module.name>io.wgfabric.test</module.name>

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
 # BouncyCastle's JcaContentVerifierProviderBuilder verifies each ECDSA signature twice, if the provider has NONEwithECDSA.
 #
-# It prepares a second, raw verifier beside the one that was asked for, and runs it afterwards on no data; that result
-# is thrown away. Java's own provider and native ones have the raw algorithm, so the check of a certification request
-# costs two verifications there.
+# It creates a raw verifier in addition to the requested one, runs it on empty input, and discards the result. The JDK's
+# provider and native providers support the raw algorithm, so checking a CSR costs two verifications.
 #
-# Seen with bcpkix 1.87 on OpenJDK 17; the output is below, and the script fails if it changes.
-# Needs a JDK of 17 or newer and Maven.
+# Observed with bcpkix 1.87 on OpenJDK 17. The script fails if its output differs from the expected output below.
+# Requires JDK 17 or newer and Maven.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -24,24 +23,24 @@ import org.bouncycastle.operator.jcajce.*;
 import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequestBuilder;
 
 public class Count {
-    /** Offers two algorithms of Java's own provider, and prints each verification. */
-    static class Telling extends Provider {
-        Telling() {
-            super("Telling", "1", "prints each verification");
+    /** Offers two algorithms of the JDK's provider, and prints each verification. */
+    static class TracingProvider extends Provider {
+        TracingProvider() {
+            super("TracingProvider", "1", "prints each verification");
             for (String name : new String[] {"SHA256withECDSA", "NONEwithECDSA"}) {
-                putService(new Service(this, "Signature", name, Told.class.getName(), null, null) {
+                putService(new Service(this, "Signature", name, TracingSignature.class.getName(), null, null) {
                     public Object newInstance(Object parameter) throws NoSuchAlgorithmException {
-                        return new Told(Signature.getInstance(name));
+                        return new TracingSignature(Signature.getInstance(name));
                     }
                 });
             }
         }
     }
 
-    static class Told extends SignatureSpi {
+    static class TracingSignature extends SignatureSpi {
         final Signature real;
 
-        Told(Signature real) { this.real = real; }
+        TracingSignature(Signature real) { this.real = real; }
         protected void engineInitVerify(PublicKey key) throws InvalidKeyException { real.initVerify(key); }
         protected void engineInitSign(PrivateKey key) throws InvalidKeyException { real.initSign(key); }
         protected void engineUpdate(byte next) throws SignatureException { real.update(next); }
@@ -60,15 +59,15 @@ public class Count {
         KeyPair pair = KeyPairGenerator.getInstance("EC").generateKeyPair();
         boolean valid = new JcaPKCS10CertificationRequestBuilder(new X500Name("CN=node"), pair.getPublic())
                 .build(new JcaContentSignerBuilder("SHA256withECDSA").build(pair.getPrivate()))
-                .isSignatureValid(new JcaContentVerifierProviderBuilder().setProvider(new Telling()).build(pair.getPublic()));
+                .isSignatureValid(new JcaContentVerifierProviderBuilder().setProvider(new TracingProvider()).build(pair.getPublic()));
         System.out.println("valid: " + valid);
     }
 }
 JAVA
 
-java -cp './*' Count.java 2>errors | tee seen || { cat errors; exit 1; }
-diff - seen <<'SEEN'
+java -cp './*' Count.java 2>errors | tee actual || { cat errors; exit 1; }
+diff - actual <<'EXPECTED'
 verifies SHA256withECDSA
 verifies NONEwithECDSA
 valid: true
-SEEN
+EXPECTED

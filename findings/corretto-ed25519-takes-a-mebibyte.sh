@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# The Amazon Corretto Crypto Provider signs at most one mebibyte with Ed25519; Java's own provider has no such limit.
+# The Amazon Corretto Crypto Provider signs at most one mebibyte with Ed25519; the JDK's provider has no such limit.
 #
-# A program that puts the provider first goes on working until a text grows beyond that. Then Signature.update throws an
-# unchecked exception, which code that catches SignatureException does not expect.
+# An application that installs it as the first provider works until a message exceeds that size. Signature.update then
+# throws an unchecked exception, which code that catches SignatureException does not expect.
 #
-# Seen with version 2.5.0 on OpenJDK 17; the output is below, and the script fails if it changes.
-# Needs Linux on x86-64, a JDK of 17 or newer and Maven.
+# Observed with version 2.5.0 on OpenJDK 17. The script fails if its output differs from the expected output below.
+# Requires Linux on x86-64, JDK 17 or newer and Maven.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -37,10 +37,10 @@ public class Sign {
 }
 JAVA
 
-java -cp ./*.jar Sign.java | tee seen
-diff - seen <<'SEEN'
+java -cp ./*.jar Sign.java | tee actual
+diff - actual <<'EXPECTED'
 SunEC 1048576: 64 bytes
 SunEC 1048577: 64 bytes
 AmazonCorrettoCryptoProvider 1048576: 64 bytes
 AmazonCorrettoCryptoProvider 1048577: IllegalArgumentException
-SEEN
+EXPECTED

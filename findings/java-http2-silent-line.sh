@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# Java's own HTTP client goes on using an HTTP/2 connection whose line has fallen silent.
+# The JDK's HttpClient keeps reusing a dead HTTP/2 connection.
 #
-# A firewall that forgets a connection, a cable that is pulled, a machine that gets another address: nobody closes the
-# connection, and nothing comes over it any more. A request that times out then does not end it: the next ones go over
-# the same connection and time out too, though a new one would be answered at once. That lasts until the system gives up
-# the unacknowledged bytes, on Linux some 15 minutes later. So a program that sets a timeout has to make a new client
-# after one.
+# When a firewall drops its state, a cable is unplugged or an address changes, the connection dies without being closed.
+# A request timeout does not evict it, so later requests time out too, although a new connection would succeed. This
+# lasts until TCP retransmission gives up, after about 15 minutes on Linux. The workaround is to create a new client
+# after a timeout.
 #
-# Seen with OpenJDK 17.0.15 and 25.0.3, and Hypercorn 0.17.3; the output is below, and the script fails if it changes.
-# Needs a JDK of 17 or newer, Python 3 with pip and venv, and openssl. Everything stays on the loopback address.
+# Observed with OpenJDK 17.0.15 and 25.0.3, and Hypercorn 0.17.3. The script fails if its output differs from the
+# expected output below.
+# Requires JDK 17 or newer, Python 3 with pip and venv, and openssl. Uses only the loopback interface.
 set -euo pipefail
 work=$(mktemp -d)
 server=
@@ -55,26 +55,26 @@ class Silent {
                 Socket client = front.accept();
                 Socket server = new Socket(InetAddress.getLoopbackAddress(), Integer.parseInt(arguments[0]));
                 int number = connections.incrementAndGet();
-                daemon(() -> pass(client, server, number));
-                daemon(() -> pass(server, client, number));
+                daemon(() -> forward(client, server, number));
+                daemon(() -> forward(server, client, number));
             }
         });
         URI uri = URI.create("https://localhost:" + front.getLocalPort() + "/");
         HttpClient client = HttpClient.newHttpClient();
-        System.out.println("at first: " + ask(client, uri));
+        System.out.println("initial request: " + send(client, uri));
         silentUpTo = connections.get();
         for (int i = 1; i <= 3; i++) {
-            System.out.println("request " + i + " over a silent line: " + ask(client, uri));
+            System.out.println("request " + i + " on a dead connection: " + send(client, uri));
         }
         System.out.println("connections of this client: " + connections.get());
-        System.out.println("a new client: " + ask(HttpClient.newHttpClient(), uri));
+        System.out.println("a new client: " + send(HttpClient.newHttpClient(), uri));
     }
 
-    static String ask(HttpClient client, URI uri) throws Exception {
+    static String send(HttpClient client, URI uri) throws Exception {
         HttpRequest request = HttpRequest.newBuilder(uri).timeout(Duration.ofSeconds(3)).build();
         try {
-            var answer = client.send(request, BodyHandlers.ofString());
-            return answer.version() + " " + answer.statusCode();
+            var response = client.send(request, BodyHandlers.ofString());
+            return response.version() + " " + response.statusCode();
         } catch (HttpTimeoutException e) {
             return "timed out";
         }
@@ -96,7 +96,7 @@ class Silent {
         thread.start();
     }
 
-    static void pass(Socket from, Socket to, int number) throws IOException {
+    static void forward(Socket from, Socket to, int number) throws IOException {
         byte[] bytes = new byte[8192];
         for (int read = from.getInputStream().read(bytes); read >= 0; read = from.getInputStream().read(bytes)) {
             if (number > silentUpTo) {
@@ -107,13 +107,13 @@ class Silent {
 }
 JAVA
 java -version 2>&1 | head -n 1
-java -Djavax.net.ssl.trustStore=trust.p12 -Djavax.net.ssl.trustStorePassword=changeit Silent.java "$port" | tee seen
-diff seen - <<'SEEN'
-at first: HTTP_2 200
-request 1 over a silent line: timed out
-request 2 over a silent line: timed out
-request 3 over a silent line: timed out
+java -Djavax.net.ssl.trustStore=trust.p12 -Djavax.net.ssl.trustStorePassword=changeit Silent.java "$port" | tee actual
+diff actual - <<'EXPECTED'
+initial request: HTTP_2 200
+request 1 on a dead connection: timed out
+request 2 on a dead connection: timed out
+request 3 on a dead connection: timed out
 connections of this client: 1
 a new client: HTTP_2 200
-SEEN
-echo 'as described'
+EXPECTED
+echo 'reproduced'

@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
-# Java 25 takes an archive of classes (CDS) whose jars were moved with it, but gives its classes no location.
+# Java 25 accepts a CDS archive that was moved together with its jars, but its classes then have no code source
+# location.
 #
-# CodeSource.getLocation() is null then, so a program that looks for its own jar in this usual way fails, and only in a
-# folder that was moved after the archive was made.
+# CodeSource.getLocation() returns null, so a program that uses it to find its own jar fails, but only if the directory
+# was moved after the archive was created.
 #
-# Seen with Temurin 25.0.3; the output is below, and the script fails if it changes.
-# Needs a JDK 25, in JAVA_HOME or on the search path.
+# Observed with Temurin 25.0.3. The script fails if its output differs from the expected output below.
+# Requires JDK 25, in JAVA_HOME or on the PATH.
 set -euo pipefail
 PATH=${JAVA_HOME:+$JAVA_HOME/bin:}$PATH
-java -version 2>&1 | grep -q 'version "25' || { echo 'this needs a JDK 25: set JAVA_HOME' >&2; exit 2; }
+java -version 2>&1 | grep -q 'version "25' || { echo 'JDK 25 is required: set JAVA_HOME' >&2; exit 2; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
@@ -35,10 +36,10 @@ where() {
   mv before after
   where after on
   where after off
-} | tee seen
+} | tee actual
 
-diff - seen <<'SEEN'
+diff - actual <<'EXPECTED'
 before, sharing on: file:/before/where.jar
 after, sharing on: null
 after, sharing off: file:/after/where.jar
-SEEN
+EXPECTED

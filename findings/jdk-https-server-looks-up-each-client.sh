@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# The JDK's HttpsServer asks DNS for the name of each client before it answers the TLS handshake; its HttpServer does not.
+# The JDK's HttpsServer does a reverse DNS lookup of each client before the TLS handshake. HttpServer does not.
 #
-# No handler has asked for that name. Where the name server is silent, as behind a firewall that drops, each new
-# connection waits for the resolver's timeout, 10 s with the C library's defaults. With -Djdk.net.hosts.file Java asks no
-# name server at all, and the wait is gone.
+# The lookup happens even if no handler uses the name. If the DNS server does not respond, e.g. behind a firewall, each
+# new connection waits for the resolver timeout, 10 s with the libc defaults. -Djdk.net.hosts.file disables DNS lookups
+# and removes the delay.
 #
-# Seen with OpenJDK 17.0.18 and 25.0.2 of conda-forge; the output is below, and the script fails if it changes. Needs root,
-# micromamba, curl, iproute2 and python3. All packets stay on the loopback interface of a network namespace.
+# Observed with OpenJDK 17.0.18 and 25.0.2 from conda-forge. The script fails if its output differs from the expected
+# output below.
+# Requires root, micromamba, curl, iproute2 and python3. All packets stay on the loopback interface of a network
+# namespace.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -34,29 +36,29 @@ public class Server {
 JAVA
 echo 'nameserver 127.0.0.1' >resolv.conf
 
-unshare --net --mount --pid --fork --mount-proc bash -eu -s $versions <<'INSIDE' | tee seen
+unshare --net --mount --pid --fork --mount-proc bash -eu -s $versions <<'INSIDE' | tee actual
 mount --bind resolv.conf /etc/resolv.conf
 ip link set lo up
 ip addr add 192.0.2.7/32 dev lo
 python3 -c 'import socket, signal; s = socket.socket(type=socket.SOCK_DGRAM); s.bind(("127.0.0.1", 53)); signal.pause()' &
-ask() {
-  curl -ks --noproxy '*' -w '%{time_total}\n' "$1" | awk '{ print ($1 > 9 ? "waits" : "at once") }'
+probe() {
+  curl -ks --noproxy '*' -w '%{time_total}\n' "$1" | awk '{ print ($1 > 9 ? "delayed" : "immediate") }'
 }
 for version in "$@"; do
   for option in -Dnothing -Djdk.net.hosts.file=/etc/hosts; do
     : >log
     "$version/bin/java" "$option" -Djavax.net.ssl.keyStore=keys.p12 -Djavax.net.ssl.keyStorePassword=secret Server.java >log </dev/null &
     for _ in $(seq 300); do grep -q up log && break; sleep 0.1; done
-    echo "$version $option: http $(ask http://192.0.2.7:8080), https $(ask https://192.0.2.7:8443)"
+    echo "$version $option: http $(probe http://192.0.2.7:8080), https $(probe https://192.0.2.7:8443)"
     kill $!
     wait $! || :
   done
 done
 INSIDE
-diff seen - <<'SEEN'
-17.0.18 -Dnothing: http at once, https waits
-17.0.18 -Djdk.net.hosts.file=/etc/hosts: http at once, https at once
-25.0.2 -Dnothing: http at once, https waits
-25.0.2 -Djdk.net.hosts.file=/etc/hosts: http at once, https at once
-SEEN
-echo 'as described'
+diff actual - <<'EXPECTED'
+17.0.18 -Dnothing: http immediate, https delayed
+17.0.18 -Djdk.net.hosts.file=/etc/hosts: http immediate, https immediate
+25.0.2 -Dnothing: http immediate, https delayed
+25.0.2 -Djdk.net.hosts.file=/etc/hosts: http immediate, https immediate
+EXPECTED
+echo 'reproduced'

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# JGroups' own protocols send objects, also where the application sends nothing but bytes.
+# JGroups protocols send ObjectMessages even if the application sends only bytes.
 #
-# NAKACK2 asks for lost messages by an ObjectMessage with a SeqnoList, and STABLE tells what has come by one with a
-# digest. A program may let only messages of bytes through to a channel, so that nobody makes it create objects. All of
-# it works then until a message is lost. That one is never asked for again, and those behind it are not delivered.
+# NAKACK2 requests retransmission with an ObjectMessage containing a SeqnoList, and STABLE sends its digest in one. An
+# application that allows only byte messages, to prevent deserialization, works until a message is lost. That message is
+# never retransmitted, and later ones are not delivered.
 #
-# Seen with JGroups 5.5.7.Final on OpenJDK 17.0.15 and 25.0.3; the output is below, and the script fails if it changes.
-# Needs a JDK of 17 or newer and Maven. Nothing leaves the process.
+# Observed with JGroups 5.5.7.Final on OpenJDK 17.0.15 and 25.0.3. The script fails if its output differs from the
+# expected output below.
+# Requires JDK 17 or newer and Maven. Uses no network.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -36,7 +37,7 @@ import org.jgroups.stack.Protocol;
 class Lost {
     static final Set<String> objects = new ConcurrentSkipListSet<>();
 
-    /** Loses the second message of the application once, and may let no object pass. */
+    /** Drops the second application message once, and optionally all ObjectMessages. */
     static class Wire extends Protocol {
         final boolean bytesOnly;
         boolean lost;
@@ -94,17 +95,17 @@ class Lost {
     }
 
     public static void main(String[] arguments) throws Exception {
-        System.out.println("all messages pass: " + received(false));
-        System.out.println("objects among them: " + objects);
-        System.out.println("bytes alone pass: " + received(true));
+        System.out.println("all messages allowed: " + received(false));
+        System.out.println("object types sent: " + objects);
+        System.out.println("only bytes allowed: " + received(true));
         System.exit(0);
     }
 }
 JAVA
-java -Djava.net.preferIPv4Stack=true -cp 'jgroups-5.5.7.Final.jar' Lost.java 2>java.log | tee seen
+java -Djava.net.preferIPv4Stack=true -cp 'jgroups-5.5.7.Final.jar' Lost.java 2>java.log | tee actual
 
-diff - seen <<'SEEN'
-all messages pass: [1, 2, 3]
-objects among them: [MutableDigest, SeqnoList]
-bytes alone pass: [1]
-SEEN
+diff - actual <<'EXPECTED'
+all messages allowed: [1, 2, 3]
+object types sent: [MutableDigest, SeqnoList]
+only bytes allowed: [1]
+EXPECTED

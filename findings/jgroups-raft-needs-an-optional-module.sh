@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
-# jgroups-raft does not start on the module path with the dependencies that Maven gives it.
+# jgroups-raft does not start on the module path with the dependencies that Maven resolves.
 #
-# Its POM calls mashona-logwriting optional, and its module descriptor requires that module without "static". On the class
-# path nobody notices. Adding the jar by hand is enough.
+# Its POM marks mashona-logwriting as optional, but its module descriptor requires it without "static". The class path
+# is not affected. The workaround is to add the dependency explicitly.
 #
-# Seen with jgroups-raft 1.1.4.Final on Java 17; the output is below, and the script fails if it changes. Needs Maven.
+# Observed with jgroups-raft 1.1.4.Final on Java 17. The script fails if its output differs from the expected output
+# below.
+# Requires Maven.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -22,11 +24,11 @@ starts() {
   if java -p "$1" --add-modules org.jgroups.raft -version >log 2>&1; then echo starts; else grep Exception log; fi
 }
 {
-  echo "as Maven gives it: $(starts given)"
+  echo "as resolved by Maven: $(starts given)"
   echo "with mashona: $(starts given:more)"
-} | tee seen
-diff seen - <<'SEEN'
-as Maven gives it: java.lang.module.FindException: Module mashona.logwriting not found, required by org.jgroups.raft
+} | tee actual
+diff actual - <<'EXPECTED'
+as resolved by Maven: java.lang.module.FindException: Module mashona.logwriting not found, required by org.jgroups.raft
 with mashona: starts
-SEEN
-echo 'as described'
+EXPECTED
+echo 'reproduced'

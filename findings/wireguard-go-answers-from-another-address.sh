@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# wireguard-go answers a handshake from its host's first address, also if it was asked at a second one.
+# wireguard-go replies to a handshake from the host's primary address, even if it arrived on a secondary address.
 #
-# The asker then roams to that first address, or gets no answer behind a NAT or a firewall. Version 0.0.20220316 answers
-# from the address that was asked.
+# The initiator then roams to the primary address or, behind a NAT or firewall, receives no reply. Version 0.0.20220316
+# replies from the correct address.
 #
-# Seen with Debian's 0.0.20231211 and the module's snapshot of 2026-10-24, on a Linux with UDP_GRO (5.12 or newer); the
-# output is below, and the script fails if it changes.
-# Needs Linux, root, Go, iproute2 and wireguard-tools. It runs in network and mount namespaces of its own.
+# Observed with Debian's 0.0.20231211 and the module's snapshot of 2026-10-24, on Linux with UDP_GRO (5.12 or newer).
+# The script fails if its output differs from the expected output below.
+# Requires Linux, root, Go, iproute2 and wireguard-tools. It runs in private network and mount namespaces.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -15,7 +15,7 @@ cd "$work"
 GOBIN=$work GOFLAGS=-modcacherw GOMODCACHE=$work/modules \
   go install golang.zx2c4.com/wireguard@v0.0.0-20261024220952-b3bc704ef0ee 2>go.log || { cat go.log; exit 1; }
 
-cat >story <<'STORY'
+cat >scenario <<'SCENARIO'
 mount -t tmpfs tmpfs /run
 umask 077
 ip netns add server
@@ -34,12 +34,12 @@ ip link set wg0 up
 wg set wg1 private-key server.key listen-port 51820 peer "$(wg pubkey <client.key)"
 wg set wg0 private-key client.key peer "$(wg pubkey <server.key)" endpoint 192.0.2.99:51820 persistent-keepalive 1
 for _ in $(seq 300); do [ "$(wg show wg0 latest-handshakes | cut -f2)" = 0 ] || break; sleep 0.05; done
-echo "asked at 192.0.2.99:51820, answered from $(wg show wg0 endpoints | cut -f2)"
+echo "sent to 192.0.2.99:51820, reply from $(wg show wg0 endpoints | cut -f2)"
 ip link del wg0
 ip -n server link del wg1
-STORY
+SCENARIO
 
-unshare --net --mount bash -eu story | tee seen
-diff - seen <<'SEEN'
-asked at 192.0.2.99:51820, answered from 192.0.2.2:51820
-SEEN
+unshare --net --mount bash -eu scenario | tee actual
+diff - actual <<'EXPECTED'
+sent to 192.0.2.99:51820, reply from 192.0.2.2:51820
+EXPECTED

@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
-# wireguard-go of Debian 12 is silent for a quarter of a minute after its machine got another address.
+# Debian 12's wireguard-go stops sending for about 15 seconds after the host's address changes.
 #
-# It remembers for each peer from which address it sent, and asks the system for that one again. When the address is
-# gone, as after a change of network or a new lease, the system says "Network is unreachable" to each packet, and only
-# the next try of a handshake forgets the address. The other end cannot help: it still sends to where nobody is. Setting
-# the peer's endpoint again, to the same value, ends it at once. A newer version goes on.
+# It caches the source address for each peer. If that address is removed, e.g. by a network change or a new DHCP lease,
+# every send fails with "Network is unreachable" until the next handshake attempt clears the cache. The remote peer
+# still sends to the old address and cannot help. Setting the peer's endpoint again, to the same value, restores traffic
+# immediately. The newer version is not affected.
 #
-# Seen with wireguard-go 0.0.20220316-1+b4 and 0.0.20250521; the output is below, and the script fails if it changes.
-# Needs root, Debian 12 with iproute2, iputils-ping and wireguard-tools, and Go 1.23 or newer. All packets stay in two
-# network namespaces.
+# Observed with wireguard-go 0.0.20220316-1+b4 and 0.0.20250521. The script fails if its output differs from the
+# expected output below.
+# Requires root, Debian 12 with iproute2, iputils-ping and wireguard-tools, and Go 1.23 or newer. All packets stay in
+# two network namespaces.
 set -euo pipefail
 work=$(mktemp -d)
 one=found-$$-1
@@ -27,7 +28,7 @@ mkdir debian newer
 (cd debian && apt-get download -qq wireguard-go=0.0.20220316-1+b4 && dpkg -x ./*.deb .)
 GOPATH=$work/go GOBIN=$work/newer go install golang.zx2c4.com/wireguard@v0.0.0-20250521234502-f333402bd9cb 2>go.log
 
-# Each machine has a folder of its own for the sockets of its interfaces.
+# Each host has a separate directory for its control sockets.
 on() {
   local host=$1
   shift
@@ -60,20 +61,20 @@ try() {
 
   ip -n "$one" addr del 192.0.2.1/24 dev up0
   ip -n "$one" addr add 192.0.2.9/24 dev up0
-  local began=$SECONDS
+  local start=$SECONDS
   for _ in $(seq 1 60); do
     if on "$one" ping -q -c 1 -W 1 10.1.0.2 >/dev/null; then break; fi
   done
-  if [ $((SECONDS - began)) -ge 10 ]; then echo 'silent for more than 10 s'; else echo 'goes on'; fi
+  if [ $((SECONDS - start)) -ge 10 ]; then echo 'outage of more than 10 s'; else echo 'no long outage'; fi
   clean
 }
 
 {
-  echo "0.0.20220316 after a new address: $(try "$work/debian/usr/bin/wireguard-go")"
-  echo "0.0.20250521 after a new address: $(try "$work/newer/wireguard")"
-} | tee seen
-diff seen - <<'SEEN'
-0.0.20220316 after a new address: silent for more than 10 s
-0.0.20250521 after a new address: goes on
-SEEN
-echo 'as described'
+  echo "0.0.20220316 after an address change: $(try "$work/debian/usr/bin/wireguard-go")"
+  echo "0.0.20250521 after an address change: $(try "$work/newer/wireguard")"
+} | tee actual
+diff actual - <<'EXPECTED'
+0.0.20220316 after an address change: outage of more than 10 s
+0.0.20250521 after an address change: no long outage
+EXPECTED
+echo 'reproduced'

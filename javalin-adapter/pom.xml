@@ -11,7 +11,7 @@
 
   <artifactId>javalin-adapter</artifactId>
   <name>WireGuard Fabric Javalin Adapter</name>
-  <description>A manager in Javalin, over TLS 1.3 and HTTP/2: a plugin, the standalone server and the fabric command.</description>
+  <description>Serves a manager with Javalin over TLS 1.3 and HTTP/2. Contains the Javalin plugin, the standalone server and the fabric CLI.</description>
 
   <properties>
     <module.name>io.wgfabric.javalin</module.name>
@@ -44,7 +44,7 @@
       <groupId>tools.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-yaml</artifactId>
     </dependency>
-    <!-- The fabric command logs through this; an application has a provider of its own. -->
+    <!-- The CLI's logging backend. Embedding applications supply their own. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-jdk14</artifactId>
@@ -81,7 +81,7 @@
       <version>${zxing.version}</version>
       <scope>test</scope>
     </dependency>
-    <!-- This archive is on no class path; DeviceConfigWriterTest takes the parser of the Android app out of it. -->
+    <!-- Not on any class path; DeviceConfigWriterTest extracts the Android app's configuration parser from it. -->
     <dependency>
       <groupId>com.wireguard.android</groupId>
       <artifactId>tunnel</artifactId>
@@ -139,7 +139,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- Native cryptography for managers, where there is one for the platform (NativeCrypto). -->
+    <!-- The native crypto provider for managers, on supported platforms (NativeCrypto). -->
     <profile>
       <id>native-crypto-x86</id>
       <activation>

@@ -13,9 +13,9 @@
   <description>End-to-end suites, each selected by a JUnit tag, and benchmarks.</description>
 
   <properties>
-    <!-- Histories of an hour are kept in memory. The second compiler would take the processors from the nodes. -->
+    <!-- The heap must hold an hour of operation history. The C2 compiler would take CPU time from the nodes. -->
     <scale.java>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</scale.java>
-    <!-- Each suite wants the machine to itself. -->
+    <!-- Each suite needs the whole machine. -->
     <fabric.test.forks>1</fabric.test.forks>
   </properties>
 
@@ -53,7 +53,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <argLine>@{jacoco.argLine} ${scale.java} -Djava.net.preferIPv4Stack=true</argLine>
-          <!-- The test kit itself removes what it makes, so that no helper image is fetched. -->
+          <!-- The test kit removes its own containers, so Testcontainers need not pull helper images. -->
           <environmentVariables>
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
             <TESTCONTAINERS_CHECKS_DISABLE>true</TESTCONTAINERS_CHECKS_DISABLE>
@@ -70,7 +70,7 @@
       <id>bench</id>
       <properties>
         <bench>CommitThroughputBenchmark</bench>
-        <!-- Options for the benchmark's own Java, which does not see those of Maven. -->
+        <!-- Options for the benchmark JVM, which does not inherit Maven's. -->
         <bench.options/>
       </properties>
       <build>

@@ -11,7 +11,7 @@
 
   <artifactId>simulation</artifactId>
   <name>WireGuard Fabric Test Kit</name>
-  <description>The test kit: simulated world, checker of histories, network-namespace lab, fabric lab, a fabric in containers.</description>
+  <description>The test kit: cluster simulator, history checker, test clusters in network namespaces or containers, and the fabric lab command.</description>
 
   <properties>
     <module.name>io.wgfabric.simulation</module.name>
@@ -49,7 +49,7 @@
 
   <build>
     <plugins>
-      <!-- The distribution: everything that the launcher starts, in one folder. -->
+      <!-- Collects all jars that the launcher needs in one directory. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -66,7 +66,7 @@
             </configuration>
           </execution>
           <execution>
-            <id>itself</id>
+            <id>project-jar</id>
             <phase>package</phase>
             <goals>
               <goal>copy</goal>

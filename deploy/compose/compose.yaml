@@ -1,12 +1,11 @@
-# A fabric of three managers and three peers on one machine: see README.md. No secret is in here, nor in the environment
-# of a container: "tokens" asks the first manager for join tokens, and writes them to volumes that only the nodes that
-# need them mount.
+# Three managers and three peers on one machine; see README.md. Neither this file nor the containers' environment
+# contains secrets: the "tokens" service writes join tokens to volumes that are mounted only where needed.
 
 x-node: &node
   restart: on-failure
   cap_add: [NET_ADMIN]
   devices: ["/dev/net/tun"]
-  # These settings are for IPv6 in the overlay, and for managers that relay; a container may not write them itself.
+  # Required for IPv6 in the overlay and for relaying. A container cannot set these itself.
   sysctls:
     net.ipv4.ip_forward: 1
     net.ipv4.conf.all.rp_filter: 2
@@ -41,7 +40,7 @@ services:
     networks: {underlay: {ipv4_address: 10.217.0.13}}
     depends_on: {tokens: {condition: service_completed_successfully}}
 
-  # Makes new join tokens at each start, with the first manager's own credential from its volume.
+  # Creates new join tokens on each start, using the credential in the first manager's volume.
   tokens:
     image: wireguard-fabric/manager
     entrypoint: ["/bin/sh", "/tokens"]

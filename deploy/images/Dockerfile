@@ -1,14 +1,14 @@
-# The images of WireGuard Fabric: a manager, an agent. ./build makes both; it puts what is copied here into one folder.
-# In the end an image has only what is needed: a Java of the modules that the jars use, an archive of the classes that
-# are loaded at a start, a few programs with their libraries. No package manager, no interpreter but a shell.
+# Manager and agent images. Run ./build, which assembles the build context and builds both.
+# The images contain only a jlink runtime, the jars, a class data sharing (CDS) archive, and a few programs with their
+# libraries. They have no package manager, and no interpreter other than a shell.
 
 FROM debian:bookworm-slim AS jdk
-# A layer that was not finished is made again, so nothing has to reach the disk file by file.
+# Skip dpkg's fsync calls: an interrupted layer is rebuilt anyway.
 RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/build \
   && apt-get update -q \
   && apt-get install -q -y --no-install-recommends openjdk-17-jdk-headless binutils unzip \
   && rm -rf /var/lib/apt/lists/*
-# The tools of the JDK run for seconds here, which is too short for its better compiler. No image gets this.
+# The JDK tools exit too soon to benefit from the C2 compiler. This does not affect the final images.
 ENV JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 
 FROM debian:bookworm-slim AS system
@@ -21,18 +21,18 @@ RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/build \
   && rm -rf /var/lib/apt/lists/*
 COPY collect /build/
 
-# A start of a manager with all commands, and one of an agent alone, show which classes are loaded then.
+# A training run records the classes that a manager with the CLI, and an agent, load at startup.
 FROM jdk AS classes
 COPY kit /build/kit
 RUN java -Xshare:off -XX:DumpLoadedClassList=/build/manager.list -cp '/build/kit/*' io.wgfabric.simulation.CdsTraining \
   /build/agent.list
 
 FROM jdk AS manager-java
-COPY runtime unsign Healthy.java /build/
+COPY runtime unsign ContainerHealthCheck.java /build/
 COPY manager /opt/fabric
 COPY --from=classes /build/manager.list /build/classes.list
-# The health check is among the libraries, so that it starts from their archive.
-RUN javac -d /build/health /build/Healthy.java && jar --create --file /opt/fabric/lib/health.jar -C /build/health . \
+# Put the health check in lib/ so that it uses the CDS archive.
+RUN javac -d /build/health /build/ContainerHealthCheck.java && jar --create --file /opt/fabric/lib/health.jar -C /build/health . \
   && /build/runtime /opt/fabric
 
 FROM jdk AS agent-java
@@ -57,7 +57,7 @@ ENV PATH=/opt/fabric/bin:/usr/sbin:/usr/bin FABRIC_DATA=/var/lib/fabric/node FAB
 VOLUME /var/lib/fabric
 EXPOSE 7443/tcp 7800/tcp 51820/udp 51821/udp 51822/udp
 HEALTHCHECK --interval=30s --timeout=5s --start-period=30s \
-  CMD ["/opt/fabric/java/bin/java", "@/opt/fabric/java.options", "-Xmx16m", "Healthy"]
+  CMD ["/opt/fabric/java/bin/java", "@/opt/fabric/java.options", "-Xmx16m", "ContainerHealthCheck"]
 ENTRYPOINT ["/usr/bin/tini", "--", "/opt/fabric/bin/start", "manager"]
 
 FROM scratch AS agent

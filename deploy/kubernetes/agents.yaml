@@ -1,4 +1,4 @@
-# A peer on each node, with its interface in the node's own network.
+# Runs a peer on every node, with its WireGuard interface in the host network.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -30,9 +30,9 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       hostNetwork: true
-      # Managers are known by names of this cluster.
+      # Managers are addressed by cluster DNS names.
       dnsPolicy: ClusterFirstWithHostNet
-      # Agents run on every node, also on those that take no usual work.
+      # Run on every node, including tainted ones.
       tolerations:
         - operator: Exists
       containers:
@@ -50,7 +50,7 @@ spec:
               containerPort: 51821
               hostPort: 51821
               protocol: UDP
-          # Checks the same as the image itself: whether the interface is up.
+          # Like the image's health check, the probes test whether the interface is up.
           startupProbe:
             exec:
               command: [/bin/sh, -c, 'test -n "$(ip -o link show up dev wgf0 2>&1)"']
@@ -67,8 +67,8 @@ spec:
               memory: 96Mi
             limits:
               memory: 192Mi
-          # The container begins as root, takes its folder, and goes on as user 7443 with NET_ADMIN alone: a capability
-          # that Kubernetes adds reaches no process that starts as another user.
+          # The container starts as root, chowns its data directory, and switches to user 7443 with only NET_ADMIN.
+          # Kubernetes does not grant added capabilities to a process that starts as non-root.
           securityContext:
             runAsUser: 0
             allowPrivilegeEscalation: false

@@ -6,8 +6,7 @@ resources:
   - managers.yaml
   - agents.yaml
   - network.yaml
-# The names of the images. deploy/images/build leaves them on the machine that built them, so push them where nodes find
-# them.
+# deploy/images/build creates only local images. Push them to your registry and set newName.
 images:
   - name: wireguard-fabric/manager
     newTag: 0.2.0

@@ -1,4 +1,4 @@
-# Three managers: m-0 founds the cluster, the others wait for a join token in the Secret "manager-token". See README.md.
+# Three managers. m-0 bootstraps the cluster; the others wait for the Secret "manager-token". See README.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -6,7 +6,7 @@ metadata:
   namespace: wireguard-fabric
 automountServiceAccountToken: false
 ---
-# A name for each manager, m-0.m and so on, also while it is not ready: it has to be found to become so.
+# Gives each manager a DNS name, such as m-0.m. The name must resolve before the manager can become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -27,7 +27,7 @@ spec:
       port: 7800
       targetPort: replication
 ---
-# Any manager that is ready, for operators, the web page and Prometheus.
+# Routes to any ready manager, for the CLI, the web UI and Prometheus.
 apiVersion: v1
 kind: Service
 metadata:
@@ -64,7 +64,7 @@ metadata:
 spec:
   serviceName: m
   replicas: 3
-  # After an outage of all managers, a majority is needed before the first is ready, so none may wait for another.
+  # After a full outage no manager is ready until a quorum is running, so the pods must start in parallel.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -76,7 +76,7 @@ spec:
     spec:
       serviceAccountName: manager
       automountServiceAccountToken: false
-      # The variables of services, such as MANAGERS_PORT, are of no use here.
+      # Service variables such as MANAGERS_PORT are not used.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
       securityContext:
@@ -84,7 +84,7 @@ spec:
         runAsUser: 7443
         runAsGroup: 7443
         fsGroup: 7443
-        # A change of the group at each start would let it read the keys.
+        # Applying fsGroup on every start would make the keys group-readable.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
@@ -116,7 +116,7 @@ spec:
               containerPort: 7443
             - name: replication
               containerPort: 7800
-          # A new manager serves when it has joined, and waits for its token until then.
+          # A new manager does not serve requests until it has received its token and joined.
           startupProbe:
             httpGet:
               path: /healthz
@@ -162,7 +162,7 @@ spec:
         - name: token
           secret:
             secretName: manager-token
-            # m-0 founds the cluster before there can be a token.
+            # No token exists until m-0 has bootstrapped the cluster.
             optional: true
         - name: tmp
           emptyDir:

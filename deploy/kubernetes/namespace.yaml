@@ -1,4 +1,4 @@
-# Agents make interfaces of their host, which only the level "privileged" admits.
+# Agents create interfaces on the host, which requires the Pod Security level "privileged".
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -1,4 +1,4 @@
-# Limits who reaches managers, and whom these reach. Agents are in their nodes' network, which no policy covers.
+# Restricts the managers' ingress and egress. Agents use the host network, to which network policies do not apply.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -10,8 +10,7 @@ spec:
       app.kubernetes.io/name: fabric-manager
   policyTypes: [Ingress, Egress]
   ingress:
-    # Every address may connect: agents, probes and operators come from addresses of nodes. Each is asked for its
-    # credential.
+    # Allow any source: agents, probes and operators connect from node addresses. The API authenticates its clients.
     - ports:
         - port: rest
     - from:

@@ -1,4 +1,4 @@
-# promtool test rules alerts.test.yaml: each alert fires, and clears.
+# promtool test rules alerts.test.yaml: checks that each alert fires and resolves.
 rule_files:
   - alerts.yaml
 evaluation_interval: 30s
@@ -14,7 +14,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
-              summary: 'm1 does not answer'
+              summary: 'Manager m1 is down'
               runbook: 'docs/RUNBOOK.md#alert-a-manager-is-down'
       - eval_time: 5m
         alertname: FabricManagerDown
@@ -32,7 +32,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, severity: critical}
             exp_annotations:
-              summary: 'no manager leads: nothing is decided, tunnels go on'
+              summary: 'The cluster has no leader: writes fail, but existing tunnels are unaffected'
               runbook: 'docs/RUNBOOK.md#alert-nobody-leads'
       - eval_time: 5m
         alertname: FabricNoLeader
@@ -50,7 +50,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
-              summary: 'm1 sees a bare majority of the managers'
+              summary: 'Manager m1 will lose quorum if one more manager fails'
               runbook: 'docs/RUNBOOK.md#alert-a-manager-is-down'
       - eval_time: 5m
         alertname: FabricOneLossFromStandstill
@@ -66,7 +66,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
-              summary: 'the managers elect again and again: 4 times in 10 minutes'
+              summary: 'Frequent leader elections: 4 in 10 minutes'
               runbook: 'docs/RUNBOOK.md#alert-nobody-leads'
       - eval_time: 16m
         alertname: FabricElections
@@ -88,7 +88,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, instance: m2, severity: warning}
             exp_annotations:
-              summary: 'm2 is 4900 decisions behind'
+              summary: 'Manager m2 is 4900 Raft log entries behind'
               runbook: 'docs/RUNBOOK.md#alert-a-manager-is-behind'
       - eval_time: 5m
         alertname: FabricReplicaBehind
@@ -108,7 +108,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
-              summary: 'a write of m1 takes 460ms (90th percentile)'
+              summary: 'Slow disk on m1: p90 Raft log write latency is 460ms'
               runbook: 'docs/RUNBOOK.md#alert-a-disk-is-slow'
       - eval_time: 20m
         alertname: FabricSlowDisk
@@ -124,7 +124,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
-              summary: 'm1 cannot write a snapshot: its log grows until the disk is full'
+              summary: 'Manager m1 cannot write a snapshot: its Raft log will grow until the disk is full'
               runbook: 'docs/RUNBOOK.md#alert-a-snapshot-cannot-be-written'
       - eval_time: 50m
         alertname: FabricSnapshotFailed
@@ -158,7 +158,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
-              summary: '2 nodes let in more than the access policy opens'
+              summary: '2 nodes accept traffic that the access policy denies'
               runbook: 'docs/RUNBOOK.md#alert-nodes-are-open'
       - eval_time: 9m
         alertname: FabricNodesOpen
@@ -174,7 +174,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
-              summary: 'nodes refuse what m1, or another manager, gives them'
+              summary: 'Nodes are rejecting netmaps (reported by m1)'
               runbook: 'docs/RUNBOOK.md#alert-configurations-are-refused-or-differ'
       - eval_time: 14m
         alertname: FabricConfigurationRefused
@@ -190,7 +190,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
-              summary: 'nodes have a configuration that the cluster did not decide'
+              summary: 'Netmap drift: nodes have a configuration that differs from the cluster state'
               runbook: 'docs/RUNBOOK.md#alert-configurations-are-refused-or-differ'
       - eval_time: 14m
         alertname: FabricConfigurationDrift
@@ -206,7 +206,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
-              summary: 'm1 drops messages of one who is no manager'
+              summary: 'Manager m1 is dropping replication messages from an unauthorized sender'
               runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
       - eval_time: 14m
         alertname: FabricStrangerAmongManagers
@@ -222,7 +222,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
-              summary: '100 joins were refused in 10 minutes'
+              summary: '100 joins were rejected in 10 minutes'
               runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
       - eval_time: 23m
         alertname: FabricJoinsRefused
@@ -238,7 +238,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
-              summary: 'm1 cuts connections that are too slow, or too many'
+              summary: 'Manager m1 is closing slow or excess connections'
               runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
       - eval_time: 14m
         alertname: FabricConnectionsCut
@@ -258,7 +258,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
-              summary: 'a join takes 7.96s (99th percentile)'
+              summary: 'Slow joins: p99 latency is 7.96s'
               runbook: 'docs/RUNBOOK.md#alert-managers-are-slow'
       - eval_time: 20m
         alertname: FabricSlowJoins
@@ -278,7 +278,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
-              summary: 'the heap of m1 is 95% full'
+              summary: 'The JVM heap of m1 is 95% full'
               runbook: 'docs/RUNBOOK.md#alert-managers-are-slow'
       - eval_time: 16m
         alertname: FabricMemory
@@ -294,7 +294,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, reason: internal, severity: warning}
             exp_annotations:
-              summary: 'm1 failed at a request for a reason that it does not know'
+              summary: 'Manager m1 failed a request with an internal error'
               runbook: 'docs/RUNBOOK.md#alert-managers-are-slow'
       - eval_time: 14m
         alertname: FabricInternalErrors
@@ -310,7 +310,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
-              summary: 'the clock of m1 is 1m 1s from the other managers'
+              summary: 'The clock of m1 is 1m 1s off from the other managers'
               runbook: 'docs/RUNBOOK.md#alert-a-clock-is-wrong'
       - eval_time: 8m
         alertname: FabricClockWrong
@@ -326,7 +326,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: fabric, severity: critical}
             exp_annotations:
-              summary: 'the time of the cluster is 2d 0h 0m 0s ahead, so nothing expires'
+              summary: 'Cluster time is 2d 0h 0m 0s ahead, so nothing expires'
               runbook: 'docs/RUNBOOK.md#alert-a-clock-is-wrong'
       - eval_time: 8m
         alertname: FabricTimeAhead

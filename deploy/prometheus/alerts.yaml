@@ -1,5 +1,5 @@
-# Alerts on a cluster's managers; `promtool test rules alerts.test.yaml` shows each of them fire and clear. What to do
-# is in docs/RUNBOOK.md, at the heading that an alert names.
+# Alerting rules for the managers. Each alert links to its section of docs/RUNBOOK.md.
+# Test them with `promtool test rules alerts.test.yaml`.
 groups:
   - name: fabric
     rules:
@@ -8,7 +8,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} does not answer'
+          summary: 'Manager {{ $labels.instance }} is down'
           runbook: 'docs/RUNBOOK.md#alert-a-manager-is-down'
 
       - alert: FabricNoLeader
@@ -16,7 +16,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: 'no manager leads: nothing is decided, tunnels go on'
+          summary: 'The cluster has no leader: writes fail, but existing tunnels are unaffected'
           runbook: 'docs/RUNBOOK.md#alert-nobody-leads'
 
       - alert: FabricOneLossFromStandstill
@@ -24,14 +24,14 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} sees a bare majority of the managers'
+          summary: 'Manager {{ $labels.instance }} will lose quorum if one more manager fails'
           runbook: 'docs/RUNBOOK.md#alert-a-manager-is-down'
 
       - alert: FabricElections
         expr: changes(fabric_raft_term[10m]) > 3
         labels: {severity: warning}
         annotations:
-          summary: 'the managers elect again and again: {{ $value }} times in 10 minutes'
+          summary: 'Frequent leader elections: {{ $value }} in 10 minutes'
           runbook: 'docs/RUNBOOK.md#alert-nobody-leads'
 
       - alert: FabricReplicaBehind
@@ -39,7 +39,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} is {{ $value }} decisions behind'
+          summary: 'Manager {{ $labels.instance }} is {{ $value }} Raft log entries behind'
           runbook: 'docs/RUNBOOK.md#alert-a-manager-is-behind'
 
       - alert: FabricClockWrong
@@ -47,7 +47,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: 'the clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} from the other managers'
+          summary: 'The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} off from the other managers'
           runbook: 'docs/RUNBOOK.md#alert-a-clock-is-wrong'
 
       - alert: FabricTimeAhead
@@ -55,7 +55,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'the time of the cluster is {{ $value | humanizeDuration }} ahead, so nothing expires'
+          summary: 'Cluster time is {{ $value | humanizeDuration }} ahead, so nothing expires'
           runbook: 'docs/RUNBOOK.md#alert-a-clock-is-wrong'
 
       - alert: FabricSlowDisk
@@ -64,14 +64,14 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'a write of {{ $labels.instance }} takes {{ $value | humanizeDuration }} (90th percentile)'
+          summary: 'Slow disk on {{ $labels.instance }}: p90 Raft log write latency is {{ $value | humanizeDuration }}'
           runbook: 'docs/RUNBOOK.md#alert-a-disk-is-slow'
 
       - alert: FabricSnapshotFailed
         expr: increase(fabric_raft_snapshot_failures_total[30m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} cannot write a snapshot: its log grows until the disk is full'
+          summary: 'Manager {{ $labels.instance }} cannot write a snapshot: its Raft log will grow until the disk is full'
           runbook: 'docs/RUNBOOK.md#alert-a-snapshot-cannot-be-written'
 
       - alert: FabricNodesOffline
@@ -89,42 +89,42 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value }} nodes let in more than the access policy opens'
+          summary: '{{ $value }} nodes accept traffic that the access policy denies'
           runbook: 'docs/RUNBOOK.md#alert-nodes-are-open'
 
       - alert: FabricConfigurationRefused
         expr: increase(fabric_configuration_refusals_total[10m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: 'nodes refuse what {{ $labels.instance }}, or another manager, gives them'
+          summary: 'Nodes are rejecting netmaps (reported by {{ $labels.instance }})'
           runbook: 'docs/RUNBOOK.md#alert-configurations-are-refused-or-differ'
 
       - alert: FabricConfigurationDrift
         expr: increase(fabric_configuration_drifts_total[10m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: 'nodes have a configuration that the cluster did not decide'
+          summary: 'Netmap drift: nodes have a configuration that differs from the cluster state'
           runbook: 'docs/RUNBOOK.md#alert-configurations-are-refused-or-differ'
 
       - alert: FabricStrangerAmongManagers
         expr: increase(fabric_replication_refusals_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} drops messages of one who is no manager'
+          summary: 'Manager {{ $labels.instance }} is dropping replication messages from an unauthorized sender'
           runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
 
       - alert: FabricJoinsRefused
         expr: sum by (job) (increase(fabric_joins_total{outcome="refused"}[10m])) > 20
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value | humanize }} joins were refused in 10 minutes'
+          summary: '{{ $value | humanize }} joins were rejected in 10 minutes'
           runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
 
       - alert: FabricConnectionsCut
         expr: increase(fabric_connections_cut_total[10m]) > 100
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} cuts connections that are too slow, or too many'
+          summary: 'Manager {{ $labels.instance }} is closing slow or excess connections'
           runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
 
       - alert: FabricSlowJoins
@@ -132,7 +132,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'a join takes {{ $value | humanizeDuration }} (99th percentile)'
+          summary: 'Slow joins: p99 latency is {{ $value | humanizeDuration }}'
           runbook: 'docs/RUNBOOK.md#alert-managers-are-slow'
 
       - alert: FabricMemory
@@ -142,12 +142,12 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'the heap of {{ $labels.instance }} is {{ $value | humanizePercentage }} full'
+          summary: 'The JVM heap of {{ $labels.instance }} is {{ $value | humanizePercentage }} full'
           runbook: 'docs/RUNBOOK.md#alert-managers-are-slow'
 
       - alert: FabricInternalErrors
         expr: increase(fabric_refusals_total{reason="internal"}[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} failed at a request for a reason that it does not know'
+          summary: 'Manager {{ $labels.instance }} failed a request with an internal error'
           runbook: 'docs/RUNBOOK.md#alert-managers-are-slow'

@@ -1,8 +1,7 @@
-# Scrapes every manager. The credential is that of an operator who may look and do nothing:
+# Scrapes every manager with a read-only operator credential. Create it with:
 #   fabric operator create prometheus --role viewer --out viewer.json
-# its value, alone in a file that Prometheus may read. The managers show certificates of the cluster's own authority, by
-# identity and not by host name; the credential is what a manager is asked for, so scrape over a network that you trust,
-# such as the fabric itself.
+# Put only the credential value in a file that Prometheus can read. Manager certificates are issued by the cluster CA
+# for an identity, not a hostname, so TLS verification is disabled. Scrape over a trusted network, such as the overlay.
 scrape_configs:
   - job_name: fabric
     scheme: https

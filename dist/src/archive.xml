@@ -22,7 +22,7 @@
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
-    <!-- The libraries with their licences; Maven makes none offline. -->
+    <!-- The SBOM, which offline builds do not generate. -->
     <fileSet>
       <directory>target</directory>
       <outputDirectory>/</outputDirectory>
@@ -40,7 +40,7 @@
         <include>CHANGELOG.md</include>
         <include>docs/**</include>
         <include>dist/README.md</include>
-        <!-- The files that make images are left out, since that needs the sources. -->
+        <!-- Omits deploy/images, which needs the sources. -->
         <include>deploy/systemd/**</include>
         <include>deploy/ansible/**</include>
         <include>deploy/compose/**</include>

@@ -1,25 +1,25 @@
-// Prints for each token of the question whether jose verifies it, as one JSON object on standard output.
+// Verifies each token in the input file with jose, and prints the results to standard output as one JSON object.
 import { readFileSync } from 'node:fs';
 import { importSPKI, jwtVerify } from 'jose';
 
-const question = JSON.parse(readFileSync(process.argv[2], 'utf8'));
-const key = await importSPKI(question.key, 'EdDSA');
-const answer = {};
-for (const [name, token] of Object.entries(question.tokens)) {
+const input = JSON.parse(readFileSync(process.argv[2], 'utf8'));
+const key = await importSPKI(input.key, 'EdDSA');
+const results = {};
+for (const [name, token] of Object.entries(input.tokens)) {
   try {
     await jwtVerify(token, key, {
       algorithms: ['EdDSA'],
-      issuer: question.issuer,
-      audience: question.audience,
-      typ: question.type,
+      issuer: input.issuer,
+      audience: input.audience,
+      typ: input.type,
       requiredClaims: ['jti', 'exp', 'nbf'],
     });
-    answer[name] = 'verified';
-  } catch (refused) {
-    if (typeof refused.code !== 'string' || !refused.code.startsWith('ERR_J')) {
-      throw refused;
+    results[name] = 'verified';
+  } catch (error) {
+    if (typeof error.code !== 'string' || !error.code.startsWith('ERR_J')) {
+      throw error;
     }
-    answer[name] = 'refused';
+    results[name] = 'refused';
   }
 }
-console.log(JSON.stringify(answer));
+console.log(JSON.stringify(results));

@@ -1,139 +1,139 @@
-// Prints what is wrong with the manifests of each folder that is named, as one JSON object on standard output. Types
-// and required fields are those of npm's kubernetes-models; names of fields those of the official client, since the
-// published schemas let an unknown field pass.
+// Validates the Kubernetes manifests in each given directory, and prints the problems to standard output as one JSON
+// object. Types and required fields come from the kubernetes-models package. Field names come from the official
+// client, because the published schemas accept unknown fields.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import * as client from '@kubernetes/client-node';
 import * as yaml from 'js-yaml';
 
-/** Fields that no version of the type knows. */
-function unknownFields(type, value, at, say) {
+/** Reports fields that the type does not define. */
+function checkUnknownFields(type, value, location, report) {
   const list = /^(?:Array|Set)<(.*)>$/.exec(type);
   const map = /^\{ \[key: string\]: (.*); \}$/.exec(type);
   if (list) {
-    if (Array.isArray(value)) value.forEach((each, i) => unknownFields(list[1], each, `${at}/${i}`, say));
+    if (Array.isArray(value)) value.forEach((item, i) => checkUnknownFields(list[1], item, `${location}/${i}`, report));
   } else if (map) {
-    for (const [key, each] of Object.entries(value ?? {})) unknownFields(map[1], each, `${at}/${key}`, say);
+    for (const [key, item] of Object.entries(value ?? {})) checkUnknownFields(map[1], item, `${location}/${key}`, report);
   } else if (client[type]?.getAttributeTypeMap && value !== null && typeof value === 'object') {
-    const known = new Map(client[type].getAttributeTypeMap().map((each) => [each.baseName, each.type]));
-    for (const [key, each] of Object.entries(value)) {
-      if (known.has(key)) unknownFields(known.get(key), each, `${at}/${key}`, say);
-      else say(`${at}/${key} is not a field of ${type}`);
+    const fieldTypes = new Map(client[type].getAttributeTypeMap().map((item) => [item.baseName, item.type]));
+    for (const [key, item] of Object.entries(value)) {
+      if (fieldTypes.has(key)) checkUnknownFields(fieldTypes.get(key), item, `${location}/${key}`, report);
+      else report(`${location}/${key} is not a field of ${type}`);
     }
   }
 }
 
-async function againstSchema(object, at, say) {
+async function checkSchema(object, location, report) {
   const models = await import(`kubernetes-models/${object.apiVersion}`).catch(() => ({}));
   const type = `V1${object.kind}`;
-  if (!models[object.kind] || !client[type]) return say(`${at} is of no known kind`);
+  if (!models[object.kind] || !client[type]) return report(`${location} has an unknown kind`);
   try {
     new models[object.kind](object).validate();
-  } catch (refused) {
-    say(`${at}: ${refused.message}`);
+  } catch (error) {
+    report(`${location}: ${error.message}`);
   }
-  unknownFields(type, object, at, say);
+  checkUnknownFields(type, object, location, report);
 }
 
-/** Checks what manifests say of each other. */
-function references(objects, kustomization, files, say) {
-  const of = (...kinds) => objects.filter((each) => kinds.includes(each.kind));
-  const named = (kind, name) => of(kind).some((each) => each.metadata.name === name);
-  const workloads = of('StatefulSet', 'DaemonSet');
+/** Checks the cross-references between manifests. */
+function checkReferences(objects, kustomization, files, report) {
+  const ofKind = (...kinds) => objects.filter((item) => kinds.includes(item.kind));
+  const exists = (kind, name) => ofKind(kind).some((item) => item.metadata.name === name);
+  const workloads = ofKind('StatefulSet', 'DaemonSet');
   const matches = (selector, labels) => {
-    const wanted = Object.entries(selector ?? {});
-    return wanted.length > 0 && wanted.every(([key, value]) => labels?.[key] === value);
+    const required = Object.entries(selector ?? {});
+    return required.length > 0 && required.every(([key, value]) => labels?.[key] === value);
   };
-  const selected = (selector) => workloads.filter((each) => matches(selector, each.spec.template.metadata?.labels));
+  const selectWorkloads = (selector) => workloads.filter((item) => matches(selector, item.spec.template.metadata?.labels));
   const hasPort = (pods, port) =>
     typeof port !== 'string' ||
-    pods.some((each) => each.spec.template.spec.containers.some((one) => one.ports?.some((p) => p.name === port)));
+    pods.some((item) => item.spec.template.spec.containers.some((container) => container.ports?.some((p) => p.name === port)));
 
   for (const object of objects) {
-    const at = `${object.kind} ${object.metadata?.name}`;
-    const home = kustomization.namespace;
-    if (object.kind === 'Namespace' ? object.metadata.name !== home : object.metadata.namespace !== home) {
-      say(`${at} is not in the namespace ${home}`);
+    const location = `${object.kind} ${object.metadata?.name}`;
+    const namespace = kustomization.namespace;
+    if (object.kind === 'Namespace' ? object.metadata.name !== namespace : object.metadata.namespace !== namespace) {
+      report(`${location} is not in the namespace ${namespace}`);
     }
   }
-  for (const work of workloads) {
-    const at = `${work.kind} ${work.metadata.name}`;
-    const { spec, metadata } = work.spec.template;
-    if (!matches(work.spec.selector.matchLabels, metadata?.labels)) say(`${at} selects pods other than its own`);
-    if (!named('ServiceAccount', spec.serviceAccountName)) say(`${at} has an unknown service account`);
-    if (spec.automountServiceAccountToken !== false) say(`${at} mounts a token of the cluster`);
-    const volumes = [...(spec.volumes ?? []), ...(work.spec.volumeClaimTemplates ?? []).map((each) => each.metadata)];
+  for (const workload of workloads) {
+    const location = `${workload.kind} ${workload.metadata.name}`;
+    const { spec, metadata } = workload.spec.template;
+    if (!matches(workload.spec.selector.matchLabels, metadata?.labels)) report(`${location} has a selector that does not match its pod template`);
+    if (!exists('ServiceAccount', spec.serviceAccountName)) report(`${location} has an unknown service account`);
+    if (spec.automountServiceAccountToken !== false) report(`${location} mounts a service account token`);
+    const volumes = [...(spec.volumes ?? []), ...(workload.spec.volumeClaimTemplates ?? []).map((item) => item.metadata)];
     for (const volume of spec.volumes ?? []) {
-      if (volume.configMap && !named('ConfigMap', volume.configMap.name)) say(`${at} has an unknown ConfigMap`);
-      if (volume.secret && volume.secret.optional !== true) say(`${at} cannot start without a Secret`);
+      if (volume.configMap && !exists('ConfigMap', volume.configMap.name)) report(`${location} has an unknown ConfigMap`);
+      if (volume.secret && volume.secret.optional !== true) report(`${location} cannot start without a Secret`);
     }
     for (const container of spec.containers) {
       for (const mount of container.volumeMounts ?? []) {
-        if (!volumes.some((each) => each.name === mount.name)) say(`${at} mounts ${mount.name}, which is no volume`);
+        if (!volumes.some((item) => item.name === mount.name)) report(`${location} mounts ${mount.name}, which is not a declared volume`);
       }
       for (const volume of volumes) {
-        if (!container.volumeMounts?.some((each) => each.name === volume.name)) say(`${at} mounts not ${volume.name}`);
+        if (!container.volumeMounts?.some((item) => item.name === volume.name)) report(`${location} does not mount volume ${volume.name}`);
       }
       for (const probe of ['startupProbe', 'livenessProbe', 'readinessProbe']) {
-        if (!hasPort([work], container[probe]?.httpGet?.port)) say(`${at} has a ${probe} at an unknown port`);
+        if (!hasPort([workload], container[probe]?.httpGet?.port)) report(`${location} has a ${probe} on an unknown port`);
       }
-      if (!kustomization.images.some((each) => each.name === container.image)) say(`${at} has an image without a tag`);
+      if (!kustomization.images.some((item) => item.name === container.image)) report(`${location} has an image without a tag`);
     }
-    if (work.kind === 'StatefulSet') {
-      const headless = of('Service').find((each) => each.metadata.name === work.spec.serviceName);
-      if (headless?.spec.clusterIP !== 'None') say(`${at} has no headless Service ${work.spec.serviceName}`);
-      const name = spec.containers[0].env.find((each) => each.name === 'FABRIC_ADVERTISE')?.value;
-      const domain = `$(FABRIC_NAME).${work.spec.serviceName}.${work.metadata.namespace}.svc`;
-      if (name !== domain) say(`${at} advertises ${name} and is known as ${domain}`);
+    if (workload.kind === 'StatefulSet') {
+      const headless = ofKind('Service').find((item) => item.metadata.name === workload.spec.serviceName);
+      if (headless?.spec.clusterIP !== 'None') report(`${location} has no headless Service ${workload.spec.serviceName}`);
+      const name = spec.containers[0].env.find((item) => item.name === 'FABRIC_ADVERTISE')?.value;
+      const domain = `$(FABRIC_NAME).${workload.spec.serviceName}.${workload.metadata.namespace}.svc`;
+      if (name !== domain) report(`${location} advertises ${name} but its DNS name is ${domain}`);
     }
   }
-  for (const service of of('Service')) {
-    const pods = selected(service.spec.selector);
-    if (pods.length === 0) say(`Service ${service.metadata.name} selects no pod`);
+  for (const service of ofKind('Service')) {
+    const pods = selectWorkloads(service.spec.selector);
+    if (pods.length === 0) report(`Service ${service.metadata.name} selects no pods`);
     for (const port of service.spec.ports) {
-      if (!hasPort(pods, port.targetPort)) say(`Service ${service.metadata.name} has the unknown port ${port.targetPort}`);
+      if (!hasPort(pods, port.targetPort)) report(`Service ${service.metadata.name} references unknown port ${port.targetPort}`);
     }
   }
-  for (const budget of of('PodDisruptionBudget')) {
-    if (selected(budget.spec.selector.matchLabels).length === 0) say(`PodDisruptionBudget ${budget.metadata.name} selects no pod`);
+  for (const budget of ofKind('PodDisruptionBudget')) {
+    if (selectWorkloads(budget.spec.selector.matchLabels).length === 0) report(`PodDisruptionBudget ${budget.metadata.name} selects no pods`);
   }
-  for (const policy of of('NetworkPolicy')) {
-    const at = `NetworkPolicy ${policy.metadata.name}`;
-    const own = selected(policy.spec.podSelector.matchLabels);
-    const others = (peers) => (peers ?? []).map((each) => selected(each.podSelector?.matchLabels));
-    if (own.length === 0) say(`${at} selects no pod`);
+  for (const policy of ofKind('NetworkPolicy')) {
+    const location = `NetworkPolicy ${policy.metadata.name}`;
+    const targets = selectWorkloads(policy.spec.podSelector.matchLabels);
+    const peerWorkloads = (peers) => (peers ?? []).map((item) => selectWorkloads(item.podSelector?.matchLabels));
+    if (targets.length === 0) report(`${location} selects no pods`);
     for (const rule of policy.spec.ingress ?? []) {
-      if (others(rule.from).some((each) => each.length === 0)) say(`${at} lets in a pod that is none`);
-      for (const each of rule.ports ?? []) if (!hasPort(own, each.port)) say(`${at} has the unknown port ${each.port}`);
+      if (peerWorkloads(rule.from).some((item) => item.length === 0)) report(`${location} has an ingress peer that selects no pods`);
+      for (const item of rule.ports ?? []) if (!hasPort(targets, item.port)) report(`${location} references unknown port ${item.port}`);
     }
     for (const rule of policy.spec.egress ?? []) {
-      if (others(rule.to).some((each) => each.length === 0)) say(`${at} lets out to a pod that is none`);
-      for (const each of rule.ports ?? []) {
-        if (!hasPort(others(rule.to).flat(), each.port)) say(`${at} has the unknown port ${each.port}`);
+      if (peerWorkloads(rule.to).some((item) => item.length === 0)) report(`${location} has an egress peer that selects no pods`);
+      for (const item of rule.ports ?? []) {
+        if (!hasPort(peerWorkloads(rule.to).flat(), item.port)) report(`${location} references unknown port ${item.port}`);
       }
     }
   }
-  if (files.sort().join() !== [...kustomization.resources].sort().join()) say('kustomization.yaml names other files than there are');
+  if (files.sort().join() !== [...kustomization.resources].sort().join()) report('kustomization.yaml does not match the files in its directory');
 }
 
-const answer = {};
-for (const folder of process.argv.slice(2)) {
-  const wrong = [];
-  const say = (what) => void wrong.push(what);
-  const files = readdirSync(folder).filter((each) => each.endsWith('.yaml') && each !== 'kustomization.yaml');
+const results = {};
+for (const directory of process.argv.slice(2)) {
+  const problems = [];
+  const report = (problem) => void problems.push(problem);
+  const files = readdirSync(directory).filter((item) => item.endsWith('.yaml') && item !== 'kustomization.yaml');
   const objects = [];
   for (const file of files) {
-    for (const object of yaml.loadAll(readFileSync(join(folder, file), 'utf8'))) {
-      await againstSchema(object, `${object.kind} ${object.metadata?.name}`, say);
+    for (const object of yaml.loadAll(readFileSync(join(directory, file), 'utf8'))) {
+      await checkSchema(object, `${object.kind} ${object.metadata?.name}`, report);
       objects.push(object);
     }
   }
-  const kustomization = yaml.load(readFileSync(join(folder, 'kustomization.yaml'), 'utf8'));
+  const kustomization = yaml.load(readFileSync(join(directory, 'kustomization.yaml'), 'utf8'));
   try {
-    references(objects, kustomization, files, say);
-  } catch (broken) {
-    if (wrong.length === 0) throw broken;
+    checkReferences(objects, kustomization, files, report);
+  } catch (error) {
+    if (problems.length === 0) throw error;
   }
-  answer[folder] = wrong;
+  results[directory] = problems;
 }
-console.log(JSON.stringify(answer));
+console.log(JSON.stringify(results));

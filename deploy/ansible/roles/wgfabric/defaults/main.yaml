@@ -1,13 +1,14 @@
-# The URL of the folder that dist/repository has made, and its wgfabric.asc on this side; empty if APT knows the package.
+# The URL of the APT repository built by dist/repository, and the path of its signing key on the control node. Leave the
+# URL empty if APT can already find the package.
 wgfabric_repository: ""
 wgfabric_key: wgfabric.asc
-# A kernel without WireGuard needs wireguard-go too. "wgfabric=0.2.0" names a version.
+# Add wireguard-go if the kernel lacks WireGuard. To pin a version, use "wgfabric=0.2.0".
 wgfabric_packages: [wgfabric]
 wgfabric_managers: "{{ groups['fabric_managers'] }}"
 wgfabric_name: "{{ inventory_hostname_short }}"
 wgfabric_tags: []
 # Options of "fabric server init", such as [--pool, 10.80.0.0/16].
 wgfabric_init_options: []
-# More variables for the unit, such as {FABRIC_JAVA_OPTS: -Xmx1g}.
+# Additional environment variables for the unit, such as {FABRIC_JAVA_OPTS: -Xmx1g}.
 wgfabric_environment: {}
-# On a manager, wgfabric_address says where the others reach it; else that is its ansible_host, or its name.
+# Set wgfabric_address on a manager to choose its advertised address. Default: ansible_host, or else its name.

@@ -1,4 +1,4 @@
-- name: Add the key of the repository
+- name: Add the repository signing key
   when: wgfabric_repository != ""
   ansible.builtin.copy:
     src: "{{ wgfabric_key }}"
@@ -13,7 +13,7 @@
     dest: /etc/apt/sources.list.d/wgfabric.list
     mode: "0644"
 
-# A new version restarts its node, so the machines take their turns.
+# An upgrade restarts the node, so install on one host at a time.
 - name: Install the package
   throttle: 1
   ansible.builtin.apt:
@@ -28,37 +28,37 @@
     dest: /etc/default/{{ wgfabric_unit }}
     mode: "0644"
 
-- name: Look whether this machine is a node
+- name: Check whether this host has already joined
   register: wgfabric_node
   ansible.builtin.stat:
     path: /var/lib/fabric/{{ 'settings' if wgfabric_is_manager else 'node' }}.json
     get_checksum: false
 
-- name: Find the nodes that there are
+- name: List the existing nodes
   ansible.builtin.set_fact:
     wgfabric_members: >-
       {{ ansible_play_hosts | map('extract', hostvars) | selectattr('wgfabric_node.stat.exists') | map(attribute='inventory_hostname') }}
 
-# A manager that is not in this play, as with --limit, is taken for one that runs.
-- name: Choose the manager that gives tokens
+# Managers outside this play, e.g. with --limit, are assumed to be running.
+- name: Choose the manager that issues tokens
   ansible.builtin.set_fact:
     wgfabric_issuer: >-
       {{ (wgfabric_managers | select('in', wgfabric_members) + wgfabric_managers | reject('in', ansible_play_hosts)) | first | default('') }}
 
-- name: Refuse to found a second cluster
+- name: Refuse to bootstrap a second cluster
   when: wgfabric_issuer == "" and wgfabric_members | length > 0
   ansible.builtin.fail:
-    msg: "no manager has a cluster, but {{ wgfabric_members | join(', ') }} belong to one; restore its backup first"
+    msg: "no manager has cluster state, but {{ wgfabric_members | join(', ') }} already joined a cluster; restore a backup first"
 
-- name: Found the cluster
+- name: Bootstrap the cluster
   when: wgfabric_issuer == "" and inventory_hostname == wgfabric_managers[0]
-  register: wgfabric_founding
+  register: wgfabric_bootstrap
   ansible.builtin.command:
     argv: >-
       {{ ['fabric', 'server', 'init', '--then-exit', '--name', wgfabric_name, '--advertise', wgfabric_own_address] + wgfabric_init_options }}
     creates: /var/lib/fabric/settings.json
 
-- name: Start the unit, which waits for its token if it is new
+- name: Start the unit (a new node waits for its token)
   throttle: 1
   ansible.builtin.systemd:
     name: "{{ wgfabric_unit }}"
@@ -66,9 +66,9 @@
     state: "{{ 'restarted' if wgfabric_settings is changed else 'started' }}"
 
 - name: Join
-  when: not wgfabric_node.stat.exists and wgfabric_founding is skipped
+  when: not wgfabric_node.stat.exists and wgfabric_bootstrap is skipped
   block:
-    - name: Ask for a token
+    - name: Create a join token
       delegate_to: "{{ wgfabric_issuer or wgfabric_managers[0] }}"
       no_log: true
       register: wgfabric_token
@@ -81,20 +81,20 @@
           {{ ['fabric', 'token', 'create', '-o', 'json', '--ttl', '10m', '--role', 'manager' if wgfabric_is_manager else 'peer']
              + wgfabric_tags | map('regex_replace', '^', '--tag=') }}
 
-    - name: Make the folder of the token
+    - name: Create the token directory
       ansible.builtin.file:
         path: /etc/fabric
         state: directory
         mode: "0700"
 
-    - name: Give the unit its token
+    - name: Write the token file
       no_log: true
       ansible.builtin.copy:
         dest: /etc/fabric/token
         content: "{{ (wgfabric_token.stdout | from_json).token }}"
         mode: "0600"
 
-- name: Wait until the node serves
+- name: Wait until the node is ready
   register: wgfabric_status
   until: wgfabric_status.rc == 0 and " is DOWN" not in wgfabric_status.stdout
   retries: 60
@@ -103,7 +103,7 @@
   ansible.builtin.command:
     argv: "{{ wgfabric_ready }}"
 
-- name: Erase the token
+- name: Delete the token file
   ansible.builtin.file:
     path: /etc/fabric/token
     state: absent

@@ -62,7 +62,7 @@ final class EdgeBoxShop {
     }
 
     static String requireEnv(String name) {
-        return Objects.requireNonNull(System.getenv(name), () -> "set the environment variable " + name);
+        return Objects.requireNonNull(System.getenv(name), () -> "environment variable " + name + " must be set");
     }
 
     /** Returns whether the key is the staff key. Comparing digests prevents timing from leaking the key. */

@@ -43,7 +43,7 @@ public final class JdkShopApplication {
                 "/customers/",
                 new JdkShopApplication(new EdgeBoxShop(manager::fabric, EdgeBoxShop.requireEnv("SHOP_KEY")))::serve);
         server.start();
-        var unused = manager.ready().thenRun(() -> System.out.println("The shop is open."));
+        var unused = manager.ready().thenRun(() -> System.out.println("Shop is ready."));
     }
 
     private void serve(HttpExchange exchange) throws IOException {
@@ -53,7 +53,7 @@ public final class JdkShopApplication {
         Matcher list = LIST.matcher(requestLine);
         try {
             if (!shop.isStaff(exchange.getRequestHeaders().getFirst(EdgeBoxShop.KEY_HEADER))) {
-                respond(exchange, 403, "show the shop's key");
+                respond(exchange, 403, "missing or invalid Shop-Key header");
             } else if (sell.matches()) {
                 respond(
                         exchange,
@@ -64,7 +64,7 @@ public final class JdkShopApplication {
             } else if (list.matches()) {
                 respond(exchange, 200, Json.mapper().writeValueAsString(shop.boxes(list.group(1))));
             } else {
-                respond(exchange, 404, "there is no such path");
+                respond(exchange, 404, "path not found");
             }
         } catch (RuntimeException e) {
             respond(exchange, EdgeBoxShop.statusOf(e), String.valueOf(e.getMessage()));

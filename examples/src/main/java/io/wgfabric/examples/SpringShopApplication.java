@@ -32,7 +32,7 @@ public class SpringShopApplication {
         var unused = SpringApplication.run(SpringShopApplication.class, arguments)
                 .getBean(EmbeddedManager.class)
                 .ready()
-                .thenRun(() -> System.out.println("The shop is open."));
+                .thenRun(() -> System.out.println("Shop is ready."));
     }
 
     /** Starts the embedded manager, which Spring closes on shutdown. */
@@ -66,7 +66,7 @@ public class SpringShopApplication {
 
         private EdgeBoxShop requireStaff(String key) {
             if (!shop.isStaff(key)) {
-                throw new ResponseStatusException(HttpStatus.FORBIDDEN, "show the shop's key");
+                throw new ResponseStatusException(HttpStatus.FORBIDDEN, "invalid Shop-Key header");
             }
             return shop;
         }

@@ -130,7 +130,7 @@ class ServerAdaptersTest {
 
                 assertEquals(204, agent.status("DELETE", "/v1/nodes/box-1", ""));
                 assertTrue(nextUpdate(lines).contains("\"gone\""));
-                assertTrue(!lines.hasNext(), "the stream ends");
+                assertTrue(!lines.hasNext(), "the watch stream should end after the node is removed");
             }
         }
     }

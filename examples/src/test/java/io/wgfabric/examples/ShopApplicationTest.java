@@ -32,7 +32,7 @@ class ShopApplicationTest {
                 .asString()
                 .startsWith("10.120.0."));
         assertEquals(0, ShopTestDriver.boxes(member, "globex").size());
-        assertTrue(ShopTestDriver.request(member, "a guess", "GET", "acme/boxes")
+        assertTrue(ShopTestDriver.request(member, "wrong key", "GET", "acme/boxes")
                 .reason()
                 .contains("403"));
     }

@@ -34,26 +34,26 @@ class ShopEndToEndTest {
             List<FabricNode> globex = join(shop, "globex");
             assertIsolated(acme, globex);
             assertIsolated(globex, acme);
-            assertLosslessRotation(acme.get(0), acme.get(1), "with all three");
+            assertLosslessRotation(acme.get(0), acme.get(1), "with all three managers running");
             for (FabricNode member : shop.managers()) {
                 member.kill();
                 FabricNode other = shop.manager();
                 report(
-                        "a decision without " + member,
+                        "time to commit an order without " + member,
                         Durations.measure(() -> ShopTestDriver.sell(other, "acme", "without-" + member, 1)));
                 assertConnected(globex);
                 FabricNode lateBox = shop.addPeer(
                         new JoinToken("late", ShopTestDriver.sell(other, "globex", "late-" + member, 1)), List.of());
                 report(
-                        "a box that joins then reaches another after",
+                        "time until a new box reaches another box",
                         lateBox.machine().awaitPing(globex.get(0).v4()));
                 member.restart();
             }
             shop.managers().forEach(FabricNode::kill);
             assertIsolated(acme, globex);
-            report("a restart of all", Durations.measure(() -> shop.restart(shop.managers())));
+            report("time to restart all managers", Durations.measure(() -> shop.restart(shop.managers())));
             awaitAllHubs(acme);
-            assertLosslessRotation(acme.get(1), acme.get(0), "after it");
+            assertLosslessRotation(acme.get(1), acme.get(0), "after the restart");
             assertIsolated(globex, acme);
             assertEquals(BOXES, ShopTestDriver.boxes(shop.manager(), "acme").size());
         }
@@ -87,7 +87,7 @@ class ShopEndToEndTest {
         ParallelTasks.map(
                 tenantBoxes,
                 box -> Await.until(
-                        box + " reaches its own",
+                        box + " reaches all boxes of its tenant",
                         () -> box.machine().unreachable(addresses).isEmpty()));
     }
 
@@ -98,7 +98,7 @@ class ShopEndToEndTest {
         String countSessions = "wg show wgf0 latest-handshakes | grep -cvw 0 || :";
         for (FabricNode box : boxes) {
             Await.until(
-                    box + " has three hubs",
+                    box + " has a session with all three hubs",
                     () -> box.machine().sh(countSessions).equals("3"));
         }
         assertConnected(boxes);
@@ -108,9 +108,9 @@ class ShopEndToEndTest {
         String oldKey = publicKey(box);
         PingStats count = new PingStream(other.machine(), box.v4(), PingStream.DEFAULT_INTERVAL).measureDuring(() -> {
             box.runCli("peer", "rotate");
-            Await.until(box + " has another key", () -> !publicKey(box).equals(oldKey));
+            Await.until(box + " has a new key", () -> !publicKey(box).equals(oldKey));
         });
-        report("a rotation " + phase, count);
+        report("key rotation " + phase, count);
         assertEquals(0, count.lost());
     }
 

@@ -15,7 +15,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Starts an example shop as several processes and calls its staff API with curl. */
 final class ShopTestDriver {
-    private static final String STAFF_KEY = "the key of the staff";
+    private static final String STAFF_KEY = "test staff key";
 
     /**
      * Disables DNS, because the JDK server does a reverse lookup for each client and the test network has no DNS
@@ -33,7 +33,7 @@ final class ShopTestDriver {
     static FabricCluster start(
             FabricCluster.Builder plan, Class<?> application, Function<Address, List<String>> extraEnvironment) {
         return plan.withEmbeddedApp(
-                        "The shop is open.",
+                        "Shop is ready.",
                         (self, members) -> Shell.args(
                                 "env",
                                 "SHOP_MEMBERS="
@@ -66,7 +66,7 @@ final class ShopTestDriver {
     /** Places an order and retries until it succeeds, as a client would on a 503 during an election. */
     static String sell(FabricNode member, String customer, String order, int boxes) {
         return Await.value(
-                member + " sells",
+                member + " accepts the order",
                 () -> Optional.of(request(member, STAFF_KEY, "POST", customer + "/orders/" + order + "/" + boxes))
                         .filter(Shell.Result::ok)
                         .map(Shell.Result::out));

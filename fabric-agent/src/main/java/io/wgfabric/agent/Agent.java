@@ -144,7 +144,7 @@ public final class Agent implements AutoCloseable {
     public static Agent start(NodeStore store, List<String> preferredManagers) throws IOException {
         String interfaceName = store.identity().interfaceName();
         if (interfaceName == null) {
-            throw new IOException("this node takes no part in the mesh");
+            throw new IOException("this node is not part of the mesh");
         }
         return start(
                 store,
@@ -286,7 +286,7 @@ public final class Agent implements AutoCloseable {
     }
 
     private void cleanUpAfterRemoval(String reason) {
-        LOGGER.log(Level.WARNING, "this node is no longer a member, its interfaces go down: {0}", reason);
+        LOGGER.log(Level.WARNING, "Node was removed from the cluster; deleting its interfaces: {0}", reason);
         try {
             tunnel.tearDown();
             Set<Integer> ports = gateway.tearDown();
@@ -331,7 +331,7 @@ public final class Agent implements AutoCloseable {
             return ReconcileScheduler.RETRY_DELAY;
         } catch (RuntimeException e) {
             // This is the only thread that reconciles the tunnels, so it must survive a failed pass.
-            LOGGER.log(Level.ERROR, "the interfaces could not be compared, trying again", e);
+            LOGGER.log(Level.ERROR, "Failed to reconcile the interfaces; retrying", e);
             return ReconcileScheduler.RETRY_DELAY;
         }
     }

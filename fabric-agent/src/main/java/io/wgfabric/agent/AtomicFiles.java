@@ -96,11 +96,16 @@ public final class AtomicFiles {
     /** Wraps the exception with a one-line message that names the file and suggests a fix. */
     private static IOException withHint(Path path, IOException e) {
         if (e instanceof AccessDeniedException) {
-            return new IOException("no right to write " + path + ": run as its owner, or choose another --data", e);
+            return new IOException(
+                    "cannot write " + path
+                            + ": permission denied; run as its owner, or use --data to choose another directory",
+                    e);
         }
         String detail = e instanceof FileSystemException fs ? fs.getReason() : e.getMessage();
         String reason = detail == null ? e.getClass().getSimpleName() : detail;
-        String hint = reason.contains("No space") || reason.contains("quota") ? "free the disk" : "mend that";
-        return new IOException("cannot write " + path + ": " + reason + "; " + hint + ", or choose another --data", e);
+        String hint = reason.contains("No space") || reason.contains("quota") ? "free up disk space" : "fix the error";
+        return new IOException(
+                "cannot write " + path + ": " + reason + "; " + hint + ", or use --data to choose another directory",
+                e);
     }
 }

@@ -117,7 +117,7 @@ public final class CertificateRenewer {
             } catch (ControlException | CryptoException e) {
                 LOGGER.log(
                         Level.WARNING,
-                        "the certificate, valid until {0}, is not renewed yet: {1}",
+                        "Failed to renew the certificate, which expires at {0}; retrying: {1}",
                         stored.getNotAfter().toInstant(),
                         e.getMessage());
             }
@@ -177,7 +177,7 @@ public final class CertificateRenewer {
         store.saveCertificate(renewed);
         LOGGER.log(
                 Level.INFO,
-                "the certificate is renewed and valid until {0}",
+                "Renewed the certificate; it is valid until {0}",
                 renewed.getNotAfter().toInstant());
         return renewed;
     }
@@ -189,10 +189,10 @@ public final class CertificateRenewer {
             var unused = new ClusterTrustManager(() -> trustBundle, identity.cluster(), expected::equals, clock)
                     .verify(renewed);
         } catch (CertificateException e) {
-            throw new ControlException(403, "untrusted", "a manager gave a certificate that is of no use", e);
+            throw new ControlException(403, "untrusted", "manager returned an invalid certificate", e);
         }
         if (!renewed.getPublicKey().equals(stored.getPublicKey())) {
-            throw new ControlException(403, "untrusted", "a manager gave a certificate for another key");
+            throw new ControlException(403, "untrusted", "manager returned a certificate for a different key");
         }
     }
 }

@@ -255,7 +255,7 @@ public final class ControlClient {
             return RecordCodec.readResponse(response.body(), responseType);
         } catch (JacksonException e) {
             throw new ControlException(
-                    response.status(), "unreadable", "manager " + manager + " gave an answer that cannot be read", e);
+                    response.status(), "unreadable", "cannot parse the response from manager " + manager, e);
         }
     }
 
@@ -299,7 +299,7 @@ public final class ControlClient {
             }
             if (!shouldRetryWithLongTimeout(longTimeout, connectTimedOut)) {
                 throw lastFailure == null
-                        ? new ControlException(0, "unreachable", "there is no manager to ask")
+                        ? new ControlException(0, "unreachable", "no manager addresses are configured")
                         : lastFailure;
             }
             longTimeout = true;
@@ -370,7 +370,8 @@ public final class ControlClient {
 
     private static ControlException interrupted(InterruptedException e) {
         Thread.currentThread().interrupt();
-        return new ControlException(ControlException.UNREACHABLE, "interrupted", "interrupted while asking", e);
+        return new ControlException(
+                ControlException.UNREACHABLE, "interrupted", "interrupted while waiting for a manager", e);
     }
 
     static void sleepBeforeRetry() {

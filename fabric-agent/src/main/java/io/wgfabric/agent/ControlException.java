@@ -74,7 +74,7 @@ public final class ControlException extends RuntimeException {
     static ControlException fromResponse(String manager, int status, byte[] body) {
         String slug = "http-" + status;
         StateVersion asOf = StateVersion.NONE;
-        String detail = "manager " + manager + " answered with status " + status;
+        String detail = "manager " + manager + " returned HTTP status " + status;
         try {
             Map<String, String> problem = RecordCodec.scalars(body);
             String type = problem.getOrDefault("type", "");
@@ -97,28 +97,29 @@ public final class ControlException extends RuntimeException {
             return new ControlException(
                     UNREACHABLE,
                     "unreachable",
-                    "manager " + manager + " ended the connection at once: it stops, or has too many; ask again",
+                    "manager " + manager
+                            + " closed the connection: it is shutting down or has too many connections; try again",
                     e);
         }
         if (hasCause(e, SSLHandshakeException.class)) {
             return new ControlException(
                     UNREACHABLE,
                     "untrusted",
-                    "manager " + manager + " is not one of this cluster: " + rootMessage(e),
+                    "manager " + manager + " does not belong to this cluster: " + rootMessage(e),
                     e);
         }
         if (hasCause(e, ConnectException.class) || e instanceof HttpConnectTimeoutException) {
             return new ControlException(
                     UNREACHABLE,
                     "unreachable",
-                    "no manager answers at " + manager + "; check that it runs and that its port is open",
+                    "cannot connect to manager " + manager + "; check that it is running and that its port is open",
                     e);
         }
         return new ControlException(
                 UNREACHABLE,
                 NO_RESPONSE,
-                "manager " + manager + " gave no answer (" + rootMessage(e)
-                        + "); it may have done what was asked: look, or ask the same again",
+                "no response from manager " + manager + " (" + rootMessage(e)
+                        + "); the request may have been applied: check the result, or retry",
                 e);
     }
 

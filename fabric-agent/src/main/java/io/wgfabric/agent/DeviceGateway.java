@@ -84,7 +84,7 @@ final class DeviceGateway {
         try {
             keys = store.read(FILE, GatewayKeys.class);
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "no keys for devices are stored: {0}", e.getMessage());
+            LOGGER.log(Level.DEBUG, "No stored gateway keys: {0}", e.getMessage());
         }
     }
 
@@ -97,7 +97,7 @@ final class DeviceGateway {
         try {
             action.run();
         } catch (IOException | NetworkConfigException e) {
-            String message = "this gateway does not serve devices: " + e.getMessage();
+            String message = "Gateway cannot serve devices: " + e.getMessage();
             LOGGER.log(message.equals(lastError) ? Level.DEBUG : Level.ERROR, message);
             lastError = message;
         }

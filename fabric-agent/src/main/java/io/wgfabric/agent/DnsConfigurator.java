@@ -119,8 +119,7 @@ final class DnsConfigurator {
                 deviceServer =
                         new DnsServer(new Endpoint(address, DNS_PORT), () -> Objects.requireNonNull(deviceConfig));
             } catch (IOException e) {
-                String message =
-                        "devices get no names from this gateway at " + address + ", port 53: " + e.getMessage();
+                String message = "Cannot serve DNS to devices on " + address + ", port 53: " + e.getMessage();
                 LOGGER.log(message.equals(lastDeviceError) ? Level.DEBUG : Level.WARNING, message);
                 lastDeviceError = message;
             }
@@ -165,8 +164,8 @@ final class DnsConfigurator {
             }
             lastError = "";
         } catch (IOException | NetworkConfigException e) {
-            String message = "this host finds only the names in " + HostsFile.DEFAULT_PATH
-                    + ", since it has no name server at " + address + ": " + e.getMessage();
+            String message = "Cannot set up the DNS server on " + address + "; only names in " + HostsFile.DEFAULT_PATH
+                    + " will resolve: " + e.getMessage();
             LOGGER.log(message.equals(lastError) ? Level.DEBUG : Level.WARNING, message);
             lastError = message;
         }

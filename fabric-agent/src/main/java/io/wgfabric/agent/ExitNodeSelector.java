@@ -24,15 +24,15 @@ public final class ExitNodeSelector {
     public static Member select(NodeStore store, String nameOrId) throws IOException {
         NodeStore.Identity identity = store.identity();
         if (identity.role() == Role.MGMT || identity.interfaceName() == null) {
-            throw new IOException(
-                    "a manager is asked from the network below, and answers by it: only a peer uses an exit node");
+            throw new IOException("a manager cannot use an exit node because it must"
+                    + " respond to requests over the underlay network");
         }
         Netmap netmap = LocalStatus.netmap(store, identity);
         Member exit = netmap.members().stream()
                 .filter(member -> member.id().text().equals(nameOrId)
                         || member.name().toString().equals(nameOrId))
                 .findFirst()
-                .orElseThrow(() -> new IOException("this node knows no node of that name or id"));
+                .orElseThrow(() -> new IOException("no node with that name or ID was found in the netmap"));
         requireUsable(netmap, identity.node(), exit);
         store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(exit.id()));
         apply(store, identity);
@@ -41,17 +41,16 @@ public final class ExitNodeSelector {
 
     static void requireUsable(Netmap netmap, NodeId self, Member exit) throws IOException {
         if (exit.id().equals(self)) {
-            throw new IOException("a node is no exit node of its own");
+            throw new IOException("a node cannot be its own exit node");
         }
         if (!DesiredNetworkFactory.isExitNode(exit)) {
-            throw new IOException(
-                    "node " + exit.name() + " is no exit node: 'fabric peer offer 0.0.0.0/0,::/0' on it offers"
-                            + " that, and an operator approves it with 'fabric node routes'");
+            throw new IOException("node " + exit.name() + " is not an exit node; run 'fabric peer offer 0.0.0.0/0,::/0'"
+                    + " on it, then approve the routes with 'fabric node routes'");
         }
         boolean hub = netmap.member(self).map(Member::isHub).orElse(false);
         if (netmap.isHubAndSpoke() && !hub && !exit.isHub()) {
-            throw new IOException("node " + exit.name() + " is reached through a hub alone, and an exit node has to be"
-                    + " reached directly: choose a hub");
+            throw new IOException("node " + exit.name()
+                    + " is reachable only through a hub, but an exit node needs a direct path; choose a hub");
         }
     }
 
@@ -87,7 +86,7 @@ public final class ExitNodeSelector {
         }
         Netmap netmap = LocalStatus.netmap(store, identity);
         Member self = netmap.member(identity.node())
-                .orElseThrow(() -> new IOException("this node is not in its own configuration"));
+                .orElseThrow(() -> new IOException("this node is missing from its own netmap"));
         RouteConfigFactory routing = new RouteConfigFactory(store);
         LocalNetworkMonitor networks = new LocalNetworkMonitor(interfaceName);
         networks.refresh(netmap.pools());

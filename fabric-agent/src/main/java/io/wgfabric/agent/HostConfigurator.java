@@ -126,10 +126,10 @@ final class HostConfigurator {
                 rules = netmap.rules();
                 LOGGER.log(
                         Level.INFO,
-                        "revision {0} has "
+                        "Netmap revision {0} has "
                                 + (rules == null
                                         ? "no access policy"
-                                        : "an access policy of " + rules.size() + " rules"),
+                                        : "an access policy with " + rules.size() + " rules"),
                         netmap.revision());
             }
         }
@@ -150,12 +150,12 @@ final class HostConfigurator {
         if (!allowed.equals(requested) && !requested.equals(lastRestricted)) {
             LOGGER.log(
                     Level.WARNING,
-                    "the managers have this machine forward "
+                    "Managers requested forwarding "
                             + (requested.relays() && !allowed.relays()
                                     ? "between other nodes"
                                     : "to " + requested.localSubnets())
-                            + ", and it offers " + settings.advertisedRoutes()
-                            + ": nothing else is forwarded; 'fabric peer offer' changes that");
+                            + ", but this host advertises only " + settings.advertisedRoutes()
+                            + " and forwards nothing else; use 'fabric peer offer' to advertise more routes");
         }
         lastRestricted = allowed.equals(requested) ? null : requested;
         return allowed;

@@ -54,8 +54,7 @@ public final class HostNetworks {
     public record PoolOverlap(Prefix pool, String interfaceName, Prefix network) {
         /** Returns a one-line description of the overlap. */
         public String text() {
-            return "the cluster's pool " + pool + " overlaps with " + network + " on interface " + interfaceName
-                    + " of this host";
+            return "cluster pool " + pool + " overlaps with " + network + " on local interface " + interfaceName;
         }
     }
 
@@ -111,12 +110,13 @@ public final class HostNetworks {
         List<String> lines = new ArrayList<>();
         for (PoolOverlap overlap : after) {
             if (!before.contains(overlap)) {
-                lines.add(overlap.text() + ": nodes or hosts with the same address cannot both be reached");
+                lines.add("Address conflict: " + overlap.text()
+                        + "; a node and a host with the same address cannot both be reached");
             }
         }
         for (PoolOverlap overlap : before) {
             if (!after.contains(overlap)) {
-                lines.add("no longer: " + overlap.text());
+                lines.add("Address conflict resolved: " + overlap.text());
             }
         }
         return lines;
@@ -171,9 +171,9 @@ public final class HostNetworks {
                         .filter(address -> address.isV4() == peerAddress.isV4())
                         .flatMap(address -> findRouteLeak(address, peerAddress).stream()))
                 .findFirst()
-                .map(link -> "packets to other nodes leave by " + link
-                        + " and not by the fabric: something has a rule of policy routing before the fabric's, see"
-                        + " 'ip rule'");
+                .map(
+                        link -> "overlay traffic is routed through " + link
+                                + " instead of WireGuard because another policy routing rule takes precedence; check 'ip rule'");
     }
 
     /** Returns whether an interface is a tunnel: either point-to-point, or a TUN/TAP device as used by layer 2 VPNs. */

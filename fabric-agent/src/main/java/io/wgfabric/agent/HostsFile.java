@@ -74,7 +74,9 @@ final class HostsFile {
         } catch (IOException | UnsupportedOperationException e) {
             LOGGER.log(
                     Level.WARNING,
-                    "whose file " + DEFAULT_PATH + " is cannot be told, so it gets no names: " + e.getMessage());
+                    "Not updating " + DEFAULT_PATH
+                            + ": cannot determine whether it is shared with another network namespace: "
+                            + e.getMessage());
             return true;
         }
     }
@@ -106,7 +108,7 @@ final class HostsFile {
             }
             lastError = "";
         } catch (IOException e) {
-            String message = "the names of nodes cannot be put into " + file + ": " + e.getMessage();
+            String message = "Cannot write node names to " + file + ": " + e.getMessage();
             if (!message.equals(lastError)) {
                 LOGGER.log(Level.WARNING, message);
             }
@@ -124,7 +126,7 @@ final class HostsFile {
      */
     private void write() throws IOException {
         if (Files.size(file) > MAX_BYTES) {
-            throw new IOException("it is larger than " + (MAX_BYTES >> 20) + " MiB");
+            throw new IOException("file is larger than " + (MAX_BYTES >> 20) + " MiB");
         }
         String text = Files.readString(file, StandardCharsets.ISO_8859_1);
         int blockStart = text.indexOf(beginMarker);

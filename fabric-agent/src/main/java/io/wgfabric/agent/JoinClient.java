@@ -76,7 +76,7 @@ public final class JoinClient {
 
         @Override
         public String toString() {
-            return "Join.Plan[" + name + "]";
+            return "JoinOptions[" + name + "]";
         }
     }
 
@@ -109,10 +109,11 @@ public final class JoinClient {
             @Nullable Consumer<String> onWait)
             throws IOException {
         if (store.hasJoined()) {
-            throw new IOException("a node has joined from " + store.directory() + " already; "
-                    + (options.role() == Role.PEER
-                            ? "run it with 'fabric peer run', or 'fabric peer leave' first"
-                            : "remove it from the cluster with 'fabric node remove', and choose another --data"));
+            throw new IOException(
+                    "data directory " + store.directory() + " already belongs to a joined node; "
+                            + (options.role() == Role.PEER
+                                    ? "start it with 'fabric peer run', or run 'fabric peer leave' first"
+                                    : "remove it from the cluster with 'fabric node remove', and use --data to choose another directory"));
         }
         JoinToken token = parseToken(options);
         if (options.interfaceName() != null) {
@@ -128,7 +129,7 @@ public final class JoinClient {
             JoinResponse response = requestJoin(store, options, token, request, onWait);
             LOGGER.log(
                     Level.INFO,
-                    "joined as {0} ({1}), request {2}",
+                    "Joined the cluster as {0} ({1}), request ID {2}",
                     options.name(),
                     response.node().id(),
                     recordedId);
@@ -153,7 +154,8 @@ public final class JoinClient {
         try {
             store.erase();
         } catch (IOException e) {
-            LOGGER.log(Level.WARNING, "what the join left in {0} stays: {1}", store.directory(), e.getMessage());
+            LOGGER.log(
+                    Level.WARNING, "Cannot clean up {0} after the failed join: {1}", store.directory(), e.getMessage());
         }
     }
 
@@ -168,8 +170,8 @@ public final class JoinClient {
             throw new ControlException(
                     409,
                     "pool-overlap",
-                    overlaps.get(0).text() + ", and one would hide the other; the token is not used: take that network"
-                            + " off this host, or choose another --pool for the cluster");
+                    overlaps.get(0).text() + "; remove that subnet from this host, or choose another"
+                            + " --pool for the cluster (the token was not used)");
         }
     }
 
@@ -184,14 +186,14 @@ public final class JoinClient {
             throw new ControlException(
                     400,
                     Reason.TOKEN_MALFORMED.slug(),
-                    "this token names no manager; it is for the application that made it");
+                    "token contains no manager address; it can be used only by the application that created it");
         }
         if (token.role() != options.role()) {
             String command = token.role() == Role.MGMT ? "fabric server join" : "fabric peer join";
             throw new ControlException(
                     403,
                     Reason.TOKEN_WRONG_ROLE.slug(),
-                    "this token admits a node of role " + token.role().text() + "; use it with '" + command + "'");
+                    "token is for role " + token.role().text() + "; use it with '" + command + "'");
         }
         return token;
     }
@@ -258,8 +260,8 @@ public final class JoinClient {
                     throw e;
                 }
                 if (backoff == null || backoff.isDue(System.nanoTime())) {
-                    onWait.accept("waiting for a manager at " + String.join(", ", client.managers())
-                            + "; if managers are elsewhere now, stop this and add --manager HOST");
+                    onWait.accept("Waiting for a manager at " + String.join(", ", client.managers())
+                            + "; if the managers have moved, rerun this command with --manager HOST");
                 }
                 backoff = backoff == null ? new LogBackoff(System.nanoTime()) : backoff;
                 ControlClient.sleepBeforeRetry();
@@ -275,11 +277,11 @@ public final class JoinClient {
             NodeStore store, JoinToken token, PinnedTrustManager trust, JoinResponse response, InstantSource clock) {
         X509Certificate pinned = trust.pinnedCa();
         if (pinned == null || !response.cluster().equals(token.cluster())) {
-            throw new ControlException(403, "untrusted", "the manager's answer is not of the token's cluster");
+            throw new ControlException(403, "untrusted", "join response is from a different cluster than the token");
         }
         SignedNetmap netmap = response.signedNetmap();
         if (netmap == null && !response.node().isPending()) {
-            throw new ControlException(403, "untrusted", "the manager's answer has no configuration");
+            throw new ControlException(403, "untrusted", "join response contains no netmap");
         }
         try {
             TrustBundle trustBundle = TrustBundle.of(pinned).update(response.authorities(), clock.instant());
@@ -287,7 +289,7 @@ public final class JoinClient {
                 VerifiedNetmap verified =
                         new NetmapVerifier(token.cluster(), () -> trustBundle, clock).verify(netmap, 1);
                 if (!verified.netmap().isFor(response.node().id())) {
-                    throw new CryptoException("the manager's answer has another node's configuration");
+                    throw new CryptoException("join response contains the netmap of another node");
                 }
                 store.cacheVerified(netmap, verified);
             }

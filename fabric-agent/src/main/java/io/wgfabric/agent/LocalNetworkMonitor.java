@@ -91,8 +91,8 @@ final class LocalNetworkMonitor {
         if (ipv6Disabled && !warnedAboutIpv6) {
             LOGGER.log(
                     Level.WARNING,
-                    "IPv6 is switched off on this host (net.ipv6.conf.default.disable_ipv6): it is in the fabric over IPv4"
-                            + " alone");
+                    "IPv6 is disabled on this host (net.ipv6.conf.default.disable_ipv6);"
+                            + " using only IPv4 on the overlay");
         }
         warnedAboutIpv6 = ipv6Disabled;
         return ipv6Disabled ? desired.withoutIpv6() : desired;

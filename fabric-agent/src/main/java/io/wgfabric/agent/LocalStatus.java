@@ -112,7 +112,7 @@ public record LocalStatus(
         NodeStore.Identity identity = store.identity();
         String interfaceName = identity.interfaceName();
         if (interfaceName == null) {
-            throw new IOException("this node takes no part in the mesh");
+            throw new IOException("this node is not part of the mesh");
         }
         Netmap netmap = netmap(store, identity);
         WireGuardBackend tunnel =
@@ -139,9 +139,7 @@ public record LocalStatus(
     private static List<String> collectWarnings(
             NodeStore store, Netmap netmap, NodeStore.Identity identity, String interfaceName) throws IOException {
         List<String> messages = new ArrayList<>(warnings(netmap, interfaceName, HostNetworks.attached()));
-        store.hostSettings()
-                .quarantineReason()
-                .ifPresent(reason -> messages.add("this node has no tunnels: " + reason));
+        store.hostSettings().quarantineReason().ifPresent(reason -> messages.add("tunnels are down: " + reason));
         findRouteLeak(netmap, identity.node()).ifPresent(messages::add);
         firewallConflicts(netmap, identity).stream()
                 .filter(conflict -> conflict.hook() == FirewallConflicts.Hook.FORWARD)
@@ -211,16 +209,15 @@ public record LocalStatus(
      */
     public static Netmap netmap(NodeStore store, NodeStore.Identity identity) throws IOException {
         SignedNetmap stored = store.netmap()
-                .orElseThrow(() -> new IOException(
-                        "this node has no configuration yet: it waits for approval (fabric node approve), or has to be"
-                                + " run with 'fabric peer run'"));
+                .orElseThrow(() -> new IOException("this node has no netmap yet; approve it with 'fabric"
+                        + " node approve', or start it with 'fabric peer run'"));
         try {
             return new NetmapVerifier(identity.cluster(), store::trustedCas, InstantSource.system())
                     .restore(stored)
                     .verified()
                     .netmap();
         } catch (CryptoException e) {
-            throw new IOException("the stored configuration cannot be verified; run the agent to get a new one", e);
+            throw new IOException("cannot verify the stored netmap; run the agent to fetch a new one", e);
         }
     }
 

@@ -32,7 +32,7 @@ final class ManagerAddressList {
     /** @param managers must not be empty */
     ManagerAddressList(List<String> managers) {
         if (managers.isEmpty()) {
-            throw new IllegalArgumentException("there is no manager to ask");
+            throw new IllegalArgumentException("no manager addresses are configured");
         }
         underlay = List.copyOf(managers);
     }

@@ -54,8 +54,8 @@ final class MetricsFileWriter implements AutoCloseable {
             if (!failed) {
                 LOGGER.log(
                         Level.WARNING,
-                        "the metrics are not written, trying again; is the folder of {0} there, and may this user write"
-                                + " in it? {1}",
+                        "Cannot write metrics to {0}; check that the directory"
+                                + " exists and is writable. Retrying: {1}",
                         file,
                         e);
             }
@@ -72,7 +72,7 @@ final class MetricsFileWriter implements AutoCloseable {
             try {
                 Files.deleteIfExists(file);
             } catch (IOException e) {
-                LOGGER.log(Level.WARNING, "{0} stays, and what it says is over: {1}", file, e.getMessage());
+                LOGGER.log(Level.WARNING, "Cannot delete the stale metrics file {0}: {1}", file, e.getMessage());
             }
         }
     }

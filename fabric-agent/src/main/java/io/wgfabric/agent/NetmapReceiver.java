@@ -62,7 +62,7 @@ final class NetmapReceiver implements AutoCloseable {
             if (result.error() != null) {
                 LOGGER.log(
                         Level.WARNING,
-                        "of the stored configuration only what is before its damage is used: {0}",
+                        "Stored netmap is corrupt; using only the part before the corruption: {0}",
                         result.error());
             }
             Netmap restored = result.verified().netmap();
@@ -72,7 +72,7 @@ final class NetmapReceiver implements AutoCloseable {
             client.setManagers(List.copyOf(managers));
             client.setOverlayAddresses(restored.managerOverlayApis());
         } catch (CryptoException e) {
-            LOGGER.log(Level.ERROR, "the stored configuration is not used, waiting for a manager: {0}", e.getMessage());
+            LOGGER.log(Level.ERROR, "Ignoring the stored netmap and waiting for a manager: {0}", e.getMessage());
         }
     }
 
@@ -153,7 +153,7 @@ final class NetmapReceiver implements AutoCloseable {
         }
         netmap = received;
         if (awaitingApproval) {
-            LOGGER.log(Level.INFO, "this node was approved");
+            LOGGER.log(Level.INFO, "Node was approved");
             awaitingApproval = false;
         }
         quarantineReason = null;
@@ -189,9 +189,9 @@ final class NetmapReceiver implements AutoCloseable {
                 accept(update.apply());
                 return true;
             } catch (NetmapGapException e) {
-                LOGGER.log(Level.INFO, "asking for the whole configuration: {0}", e.getMessage());
+                LOGGER.log(Level.INFO, "Requesting a full netmap: {0}", e.getMessage());
             } catch (CryptoException e) {
-                LOGGER.log(Level.WARNING, "refused a configuration and keep the one I have: {0}", e.getMessage());
+                LOGGER.log(Level.WARNING, "Rejected a netmap and keeping the current one: {0}", e.getMessage());
                 client.demoteStreamManager();
             } catch (IOException e) {
                 LOGGER.log(Level.ERROR, e.getMessage());
@@ -202,7 +202,7 @@ final class NetmapReceiver implements AutoCloseable {
         @Override
         public void onPending(String message) {
             if (!awaitingApproval) {
-                LOGGER.log(Level.WARNING, "{0}; this agent goes on by itself once that is done", message);
+                LOGGER.log(Level.WARNING, "Waiting for approval; the agent will continue automatically: {0}", message);
                 awaitingApproval = true;
             }
         }
@@ -212,7 +212,7 @@ final class NetmapReceiver implements AutoCloseable {
             if (asOf.isBefore(netmapStore.latestVersion())) {
                 LOGGER.log(
                         Level.INFO,
-                        "a manager at {0} does not know this node, which has seen {1}: {2}",
+                        "Ignoring a rejection from a stale manager at {0}, because this node has seen {1}: {2}",
                         asOf,
                         netmapStore.latestVersion(),
                         message);
@@ -222,7 +222,7 @@ final class NetmapReceiver implements AutoCloseable {
                 removalReason = message;
                 onChange.run();
             } else if (slug.equals(ProblemType.NODE_QUARANTINED.slug()) && !isQuarantined()) {
-                LOGGER.log(Level.WARNING, "this node is quarantined, its interfaces go down: {0}", message);
+                LOGGER.log(Level.WARNING, "Node is quarantined; deleting its interfaces: {0}", message);
                 quarantineReason = message;
                 onChange.run();
             } else if (slug.equals(ProblemType.CERTIFICATE_EXPIRED.slug())) {

@@ -39,38 +39,42 @@ record NodeMetrics(
     /** Returns the metrics as newline-terminated lines. The number of lines is independent of the mesh size. */
     String text() {
         StringBuilder out = new StringBuilder();
-        appendHeader(out, "info", GAUGE, "Versions of the agent and of its WireGuard");
+        appendHeader(out, "info", GAUGE, "Agent version and WireGuard backend");
         out.append("fabric_agent_info{version=\"").append(escape(version));
         out.append("\",backend=\"").append(escape(backend)).append("\"} 1\n");
         appendMetric(
-                out, "quarantined", GAUGE, "1 while this node is shut out and has no tunnels", quarantined ? 1 : 0);
+                out,
+                "quarantined",
+                GAUGE,
+                "1 if this node is quarantined and its tunnels are down, otherwise 0",
+                quarantined ? 1 : 0);
         appendPeerMetrics(out);
         appendMetric(
                 out,
                 "received_bytes_total",
                 COUNTER,
-                "Bytes that came over WireGuard from other nodes",
+                "Total bytes received from peers over WireGuard",
                 traffic.received());
-        appendMetric(out, "sent_bytes_total", COUNTER, "Bytes that went over WireGuard to other nodes", traffic.sent());
-        appendMetric(out, "configuration_epoch", GAUGE, "The epoch of the configuration in use", applied.epoch());
+        appendMetric(out, "sent_bytes_total", COUNTER, "Total bytes sent to peers over WireGuard", traffic.sent());
+        appendMetric(out, "configuration_epoch", GAUGE, "Epoch of the applied netmap", applied.epoch());
         appendMetric(
                 out,
                 "configuration_revision",
                 GAUGE,
-                "The revision of the configuration in use",
+                "Revision of the applied netmap",
                 applied.revision().number());
-        appendTimestamp(out, "configuration", "When the newest configuration came", netmapReceivedAt);
-        appendMetric(
-                out, "configuration_refusals_total", COUNTER, "Configurations that were not believed", rejectedNetmaps);
-        appendTimestamp(out, "heard", "When a manager last heard this node", lastContact);
+        appendTimestamp(out, "configuration", "Unix time at which the latest netmap was received", netmapReceivedAt);
         appendMetric(
                 out,
-                "streams_total",
+                "configuration_refusals_total",
                 COUNTER,
-                "Watch streams that were opened; all but the first are reconnects",
-                streams);
-        appendMetric(out, "rotations_total", COUNTER, "Changes of the node's WireGuard keys", rotations);
-        appendTimestamp(out, "certificate_expiry", "When the node's certificate expires", certificateExpiry);
+                "Total netmaps rejected because they failed verification",
+                rejectedNetmaps);
+        appendTimestamp(out, "heard", "Unix time of the last successful contact with a manager", lastContact);
+        appendMetric(out, "streams_total", COUNTER, "Total watch streams opened, including reconnects", streams);
+        appendMetric(out, "rotations_total", COUNTER, "Total WireGuard key rotations", rotations);
+        appendTimestamp(
+                out, "certificate_expiry", "Unix time at which the node certificate expires", certificateExpiry);
         return out.toString();
     }
 
@@ -80,11 +84,16 @@ record NodeMetrics(
         long direct = stats.reports().stream()
                 .filter(pair -> pair.handshakeSeconds() != null)
                 .count();
-        appendHeader(out, "pairs", GAUGE, "Pairs with other nodes by their path; none has not shaken hands yet");
+        appendHeader(out, "pairs", GAUGE, "Number of peers by path: direct, relayed, or none (no handshake yet)");
         appendPeerCount(out, "direct", direct);
         appendPeerCount(out, "relayed", relayed);
         appendPeerCount(out, "none", stats.reports().size() - direct - relayed);
-        appendMetric(out, "sessions", GAUGE, "Pairs that shook hands within the last three minutes", stats.livePeers());
+        appendMetric(
+                out,
+                "sessions",
+                GAUGE,
+                "Number of peers with a handshake in the last three minutes",
+                stats.livePeers());
         Instant oldest = stats.reports().stream()
                 .map(PairReport::handshakeSeconds)
                 .filter(Objects::nonNull)
@@ -92,7 +101,7 @@ record NodeMetrics(
                 .map(now::minusSeconds)
                 .orElse(null);
         appendTimestamp(
-                out, "oldest_handshake", "The last handshake of the direct pair that had none for the longest", oldest);
+                out, "oldest_handshake", "Unix time of the least recent last handshake among direct peers", oldest);
     }
 
     private static void appendPeerCount(StringBuilder out, String path, long count) {

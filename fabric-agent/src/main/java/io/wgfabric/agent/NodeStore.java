@@ -155,9 +155,10 @@ public final class NodeStore {
             boolean manager = Files.exists(directory.resolve("settings.json"));
             throw new IOException(
                     manager
-                            ? directory + " is a manager's; its own node is in " + directory.resolve("node")
-                                    + ", and 'fabric node' acts on it"
-                            : "no node has joined from " + directory + "; join first, or name its folder with --data");
+                            ? directory + " is a manager's data directory; its node directory is "
+                                    + directory.resolve("node") + ", which you can manage with 'fabric node'"
+                            : "no joined node found in " + directory
+                                    + "; join a cluster first, or specify the data directory with --data");
         }
         return read(IDENTITY_FILE, Identity.class);
     }
@@ -238,7 +239,7 @@ public final class NodeStore {
         try {
             Files.delete(directory);
         } catch (FileSystemException e) {
-            LOGGER.log(Level.DEBUG, "an empty folder stays: {0}", e.getMessage());
+            LOGGER.log(Level.DEBUG, "Cannot delete the empty data directory: {0}", e.getMessage());
         }
     }
 
@@ -430,7 +431,7 @@ public final class NodeStore {
     /** Appends a delta after the valid prefix of the netmap file and syncs it to disk. */
     synchronized void appendDelta(String line) throws IOException {
         if (validLength == 0) {
-            throw new IOException("there is no configuration that a delta could follow");
+            throw new IOException("no stored netmap to append the delta to");
         }
         // Rewrite the preceding newline, because files from older versions do not end with one.
         ByteBuffer bytes = ByteBuffer.wrap(("\n" + line + "\n").getBytes(StandardCharsets.UTF_8));
@@ -538,7 +539,8 @@ public final class NodeStore {
 
     private IOException corruptFile(String name, @Nullable Exception cause) {
         return new IOException(
-                directory.resolve(name) + " is damaged; restore it from a backup, or remove the folder and join again",
+                directory.resolve(name)
+                        + " is corrupt; restore it from a backup, or delete the data directory and join again",
                 cause);
     }
 }

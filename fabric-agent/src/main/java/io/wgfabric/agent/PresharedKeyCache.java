@@ -65,7 +65,7 @@ final class PresharedKeyCache {
         try {
             return store.presharedKeys();
         } catch (IOException e) {
-            LOGGER.log(Level.WARNING, "the stored pre-shared keys are asked for again: {0}", e.getMessage());
+            LOGGER.log(Level.WARNING, "Cannot read the stored PSKs; fetching them again: {0}", e.getMessage());
             return Map.of();
         }
     }
@@ -142,9 +142,9 @@ final class PresharedKeyCache {
                 fetch(missing.subList(from, Math.min(missing.size(), from + Limits.MAX_PSKS_PER_REQUEST)));
             }
         } catch (ControlException e) {
-            LOGGER.log(Level.DEBUG, "pre-shared keys are not known yet: {0}", e.getMessage());
+            LOGGER.log(Level.DEBUG, "Cannot fetch PSKs; retrying: {0}", e.getMessage());
         } catch (RuntimeException | IOException e) {
-            LOGGER.log(Level.WARNING, "pre-shared keys could not be taken in: {0}", e.getMessage());
+            LOGGER.log(Level.WARNING, "Failed to process the fetched PSKs: {0}", e.getMessage());
         }
         if (missing().isEmpty()) {
             retryDelay = WatchClient.MIN_BACKOFF;

@@ -52,11 +52,11 @@ final class RouteConfigFactory {
                     .map(HostSettingsStore.ExitNodeSetting::node)
                     .orElse(null);
             if (exitNode != null && DesiredNetworkFactory.isExitNode(self)) {
-                warnOnce("this node leads others to the internet, so it uses no exit node itself");
+                warnOnce("Ignoring the exit node setting because this node is itself an exit node");
                 exitNode = null;
             }
         } catch (IOException e) {
-            warnOnce("the exit node: " + e.getMessage());
+            warnOnce("Cannot read the exit node setting: " + e.getMessage());
         }
         return exitNode;
     }
@@ -134,7 +134,7 @@ final class RouteConfigFactory {
                     }
                     resolved.put(manager, endpoints);
                 } catch (UnknownHostException e) {
-                    LOGGER.log(Level.DEBUG, "no address of manager {0} is known now", manager);
+                    LOGGER.log(Level.DEBUG, "Cannot resolve manager address {0}", manager);
                 }
             }
         }

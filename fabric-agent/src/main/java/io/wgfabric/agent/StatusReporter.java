@@ -244,7 +244,7 @@ final class StatusReporter {
                     Void.class,
                     UUID.randomUUID().toString());
         } catch (ControlException e) {
-            LOGGER.log(Level.INFO, "the new key is not published yet: {0}", e.getMessage());
+            LOGGER.log(Level.INFO, "Failed to publish the new WireGuard key; retrying: {0}", e.getMessage());
         } finally {
             publishing.set(false);
         }
@@ -258,7 +258,7 @@ final class StatusReporter {
                 && clock.instant().isAfter(last.plus(UNREACHABLE_WARNING_DELAY))) {
             LOGGER.log(
                     Level.WARNING,
-                    "no manager answers, and this node goes on with the configuration that it has: {0}",
+                    "No manager is reachable; continuing with the current netmap: {0}",
                     failure.getMessage());
             warnedUnreachable = true;
         }
@@ -300,14 +300,14 @@ final class StatusReporter {
                         RESPONSE_TIMEOUT));
             }
         } catch (ControlException e) {
-            LOGGER.log(Level.DEBUG, "heartbeat not heard: {0}", e.getMessage());
+            LOGGER.log(Level.DEBUG, "Failed to send a heartbeat: {0}", e.getMessage());
             warnIfUnreachable(e);
             if (e.is(ProblemType.CERTIFICATE_EXPIRED)) {
                 renewer.markExpired();
             }
             reportPeers &= !e.is(Reason.INVALID);
         } catch (RuntimeException | IOException e) {
-            LOGGER.log(Level.WARNING, "heartbeat failed", e);
+            LOGGER.log(Level.WARNING, "Heartbeat failed unexpectedly", e);
         }
         if (duty != null) {
             scheduleHeartbeat(FailoverPlanner.HEARTBEAT_INTERVAL);
@@ -344,7 +344,7 @@ final class StatusReporter {
                 RESPONSE_TIMEOUT);
         lastContact = clock.instant();
         if (warnedUnreachable) {
-            LOGGER.log(Level.INFO, "a manager answers again");
+            LOGGER.log(Level.INFO, "Connection to the managers is restored");
         }
         warnedUnreachable = false;
         if (handleResponse(client.managers().get(0), body) && idleStatus != null) {
@@ -413,7 +413,9 @@ final class StatusReporter {
     private void rotateIfKeysMissing() {
         Netmap.Member self = receiver.self();
         if (self != null && DesiredNetworkFactory.isMissingKeys(self, keys.get())) {
-            LOGGER.log(Level.WARNING, "the cluster has keys of this node that it has not; it asks for new ones");
+            LOGGER.log(
+                    Level.WARNING,
+                    "Netmap lists WireGuard keys that this node does not have; requesting a key rotation");
             client.call("POST", "/v1/nodes/" + identity.node() + "/rotate", null, Void.class);
         }
     }
@@ -451,7 +453,10 @@ final class StatusReporter {
                 boolean due = cloned && (cloneWarningBackoff == null || cloneWarningBackoff.isDue(System.nanoTime()));
                 cloneWarningBackoff =
                         due && cloneWarningBackoff == null ? new LogBackoff(System.nanoTime()) : cloneWarningBackoff;
-                LOGGER.log(due ? Level.WARNING : Level.DEBUG, "where this node is was not told: {0}", e.getMessage());
+                LOGGER.log(
+                        due ? Level.WARNING : Level.DEBUG,
+                        "Failed to report the endpoints of this node: {0}",
+                        e.getMessage());
             }
         }
         boolean starting = clock.instant().isBefore(startedAt.plus(STARTUP_PERIOD));
@@ -479,7 +484,7 @@ final class StatusReporter {
                     manager,
                     client.callOnce(manager, "POST", HEARTBEAT_PATH, buildHeartbeat(), String.class, RESPONSE_TIMEOUT));
         } catch (ControlException e) {
-            LOGGER.log(Level.DEBUG, "not asked where this node is: {0}", e.getMessage());
+            LOGGER.log(Level.DEBUG, "Failed to query a second manager for the public endpoint: {0}", e.getMessage());
         }
     }
 
@@ -514,7 +519,7 @@ final class StatusReporter {
                     .ifPresent(observed ->
                             discovery.observe(manager, new Endpoint(observed.address(), identity.mainPort())));
         } catch (IOException | IllegalArgumentException e) {
-            LOGGER.log(Level.DEBUG, "not asked by STUN: {0}", e.getMessage());
+            LOGGER.log(Level.DEBUG, "STUN request failed: {0}", e.getMessage());
         }
     }
 }

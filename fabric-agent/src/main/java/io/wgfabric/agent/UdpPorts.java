@@ -24,8 +24,8 @@ public final class UdpPorts {
             socket.bind(new InetSocketAddress(port));
         } catch (SocketException e) {
             throw new NetworkConfigException(
-                    "UDP port " + port + " cannot be had (" + e.getMessage() + "); stop what uses it, or choose another"
-                            + " with " + option,
+                    "cannot bind UDP port " + port + " (" + e.getMessage()
+                            + "); stop the program that uses it, or choose another port with " + option,
                     e);
         }
     }

@@ -160,14 +160,14 @@ public final class VerifiedNetmapStore {
      */
     private void requireForThisNode(Netmap netmap) {
         if (!netmap.isFor(self)) {
-            throw new CryptoException("the configuration was signed for another node of this cluster");
+            throw new CryptoException("netmap was signed for another node of this cluster");
         }
     }
 
     private void requireNotOlder(StateVersion received) {
         if (received.epoch() < latestVersion.epoch()) {
-            throw new CryptoException(received + " is of an epoch that is over: the cluster was recovered as epoch "
-                    + latestVersion.epoch() + "; stop the managers that were left behind");
+            throw new CryptoException(received + " belongs to a superseded epoch: the cluster was recovered as epoch "
+                    + latestVersion.epoch() + "; stop the managers of the old epoch");
         }
         if (received.isBefore(latestVersion)) {
             throw new CryptoException(received + " is older than " + latestVersion);
@@ -186,7 +186,7 @@ public final class VerifiedNetmapStore {
         VerifiedNetmap base = current;
         if (base == null || base.stateVersion().isBefore(latestVersion)) {
             needsFull = true;
-            throw new NetmapGapException("the node has no configuration that a delta could follow");
+            throw new NetmapGapException("no current netmap to apply the delta to");
         }
         VerifiedNetmap next;
         try {

@@ -155,11 +155,11 @@ final class WatchClient implements AutoCloseable {
                     boolean quarantined = listener.onRejected(e.slug(), String.valueOf(e.getMessage()), e.asOf());
                     maxBackoff = quarantined ? MAX_QUARANTINE_BACKOFF : MAX_BACKOFF;
                 } else {
-                    LOGGER.log(Level.DEBUG, "no manager to watch: {0}", e.getMessage());
+                    LOGGER.log(Level.DEBUG, "Cannot open a watch stream to any manager: {0}", e.getMessage());
                 }
             } catch (IOException | RuntimeException e) {
                 // The node gets no updates without a watch, so reconnect regardless of what this manager sent.
-                LOGGER.log(Level.DEBUG, "the watch broke off: {0}", e.getMessage());
+                LOGGER.log(Level.DEBUG, "Watch stream failed: {0}", e.getMessage());
             } finally {
                 activeStream = null;
             }
@@ -215,7 +215,7 @@ final class WatchClient implements AutoCloseable {
         try {
             event = RecordCodec.readResponse(text.getBytes(StandardCharsets.UTF_8), WatchEvent.class);
         } catch (JacksonException e) {
-            throw new IOException("a manager sent a line that cannot be read", e);
+            throw new IOException("cannot parse a line of the watch stream", e);
         }
         String netmap = event.netmap();
         if (netmap != null) {
@@ -267,7 +267,7 @@ final class WatchClient implements AutoCloseable {
         try {
             stream.close();
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "a broken stream: {0}", e.getMessage());
+            LOGGER.log(Level.DEBUG, "Failed to close the watch stream: {0}", e.getMessage());
         }
     }
 

@@ -50,7 +50,8 @@ class ControlClientTest {
                     () -> client.callOnce(address, "GET", "/healthz", null, Void.class, Duration.ofSeconds(5)));
             assertEquals("unreachable", thrown.slug());
             assertEquals(
-                    "manager " + address + " ended the connection at once: it stops, or has too many; ask again",
+                    "manager " + address
+                            + " closed the connection: it is shutting down or has too many connections; try again",
                     thrown.getMessage());
         }
     }
@@ -84,7 +85,8 @@ class ControlClientTest {
             for (int i = 0; i < indexes.length; i++) {
                 client.sendToSecondary(indexes[i], "/v1/heartbeat", "alive", Duration.ofMinutes(1));
                 assertTrue(
-                        acceptsConnection(expected.get(i), connections, Duration.ofSeconds(5)), "turn " + indexes[i]);
+                        acceptsConnection(expected.get(i), connections, Duration.ofSeconds(5)),
+                        "secondary index " + indexes[i]);
             }
         } finally {
             for (Socket connection : connections) {
@@ -130,10 +132,10 @@ class ControlClientTest {
             Thread clientThread = new Thread(
                     () -> assertThrows(
                             ControlException.class, () -> client.call("GET", "/v1/status", null, String.class)),
-                    "asking");
+                    "client");
             clientThread.start();
             assertTrue(acceptsConnection(overlay, connections, Duration.ofSeconds(5)));
-            assertEquals(managers, client.managers(), "what is told to others");
+            assertEquals(managers, client.managers(), "managers() must not include overlay addresses");
             clientThread.interrupt();
             clientThread.join();
             connections.remove(0).close();

@@ -25,7 +25,7 @@ class EndpointDiscoveryTest {
 
     private Optional<NodeEndpoints> confirmed(NodeEndpoints published) {
         Optional<NodeEndpoints> first = discovery.pollUpdate(LOCAL, true, published);
-        assertTrue(first.isEmpty(), "what was found only once is not told");
+        assertTrue(first.isEmpty(), "an endpoint seen only once must not be reported");
         return discovery.pollUpdate(LOCAL, true, published);
     }
 

@@ -67,8 +67,8 @@ class ExitNodeSelectorTest {
 
     @Test
     void acceptsOnlyApprovedExitNode() {
-        assertTrue(errorMessage(Topology.MESH, SUBNET_ROUTER).contains("is no exit node"));
-        assertTrue(errorMessage(Topology.MESH, SELF).contains("of its own"));
+        assertTrue(errorMessage(Topology.MESH, SUBNET_ROUTER).contains("is not an exit node"));
+        assertTrue(errorMessage(Topology.MESH, SELF).contains("cannot be its own exit node"));
         assertDoesNotThrow(() -> ExitNodeSelector.requireUsable(netmap(Topology.MESH), SELF.id(), EXIT));
     }
 

@@ -84,7 +84,7 @@ class HandshakeInitiatorPropertyTest {
                     ClusterId.of(1), 1, new Revision(5), 1420, List.of(Prefix.parse("100.64.0.0/16")), members);
             for (int a = 0; a < NODES; a++) {
                 for (int b = 0; b < a; b++) {
-                    assertSingleInitiator(netmap, a, b, "seed " + seed + ": " + a + " and " + b);
+                    assertSingleInitiator(netmap, a, b, "seed " + seed + ": nodes " + a + " and " + b);
                 }
             }
         }
@@ -102,7 +102,10 @@ class HandshakeInitiatorPropertyTest {
         Member responderNode = netmap.members().get(forward.initiator() ? b : a);
         Member initiator = netmap.members().get(forward.initiator() ? a : b);
         if (responderNode.endpoints().addresses().isEmpty()) {
-            assertEquals(List.of(), initiator.endpoints().addresses(), context + ": who can be reached waits");
+            assertEquals(
+                    List.of(),
+                    initiator.endpoints().addresses(),
+                    context + ": a reachable node must not initiate to an unreachable one");
         }
     }
 }

@@ -46,13 +46,15 @@ class HeartbeatSuppressorTest {
     void statusChangeOrNewStreamEndsIdleMode() {
         suppressor.enterIdle(1, heartbeat(1));
         assertFalse(suppressor.trySkip(1, () -> heartbeat(2)));
-        assertFalse(suppressor.trySkip(0, () -> heartbeat(1)), "the stream has ended");
-        assertFalse(suppressor.trySkip(2, () -> heartbeat(1)), "the next stream may be another manager's");
+        assertFalse(suppressor.trySkip(0, () -> heartbeat(1)), "must not skip after the watch stream has closed");
+        assertFalse(
+                suppressor.trySkip(2, () -> heartbeat(1)),
+                "must not skip on a new stream, which may go to another manager");
         assertTrue(suppressor.trySkip(1, () -> heartbeat(1)));
         suppressor.recordSent();
-        assertFalse(suppressor.trySkip(1, () -> heartbeat(1)), "the last heartbeat got no answer");
+        assertFalse(suppressor.trySkip(1, () -> heartbeat(1)), "must not skip if the last heartbeat got no response");
         suppressor.enterIdle(0, heartbeat(1));
-        assertFalse(suppressor.trySkip(0, () -> heartbeat(1)), "no rest begins without a stream");
+        assertFalse(suppressor.trySkip(0, () -> heartbeat(1)), "idle mode requires an open watch stream");
     }
 
     @Test

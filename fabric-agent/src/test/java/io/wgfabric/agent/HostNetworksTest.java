@@ -75,7 +75,8 @@ class HostNetworksTest {
     @Test
     void detectsIpv6DisabledByDefaultOrOnOverlayInterface() throws Exception {
         Path conf = temp.resolve("conf");
-        assertTrue(HostNetworks.isIpv6Disabled(conf, Set.of("wgf0")), "a kernel without IPv6");
+        assertTrue(
+                HostNetworks.isIpv6Disabled(conf, Set.of("wgf0")), "a kernel without IPv6 support counts as disabled");
         for (String name : List.of("default", "wgf0", "eth0")) {
             Files.createDirectories(conf.resolve(name));
             Files.writeString(conf.resolve(name).resolve("disable_ipv6"), name.equals("eth0") ? "1\n" : "0\n");
@@ -99,12 +100,13 @@ class HostNetworksTest {
         PoolOverlap overlap = new PoolOverlap(POOLS.get(0), "eth1", Prefix.parse("10.80.3.0/24"));
 
         assertEquals(
-                List.of("the cluster's pool 10.80.0.0/16 overlaps with 10.80.3.0/24 on interface eth1 of this host:"
-                        + " nodes or hosts with the same address cannot both be reached"),
+                List.of("Address conflict: cluster pool 10.80.0.0/16 overlaps with 10.80.3.0/24 on local interface"
+                        + " eth1; a node and a host with the same address cannot both be reached"),
                 HostNetworks.describeChanges(List.of(), List.of(overlap)));
         assertEquals(List.of(), HostNetworks.describeChanges(List.of(overlap), List.of(overlap)));
-        assertTrue(
-                HostNetworks.describeChanges(List.of(overlap), List.of()).get(0).startsWith("no longer: "));
+        assertTrue(HostNetworks.describeChanges(List.of(overlap), List.of())
+                .get(0)
+                .startsWith("Address conflict resolved: "));
     }
 
     @Test
@@ -112,7 +114,7 @@ class HostNetworksTest {
         Netmap netmap = new Netmap(CLUSTER, 1, new Revision(1), 1420, POOLS, List.of());
 
         assertEquals(
-                List.of("the cluster's pool 10.80.0.0/16 overlaps with 10.80.3.0/24 on interface eth1 of this host"),
+                List.of("cluster pool 10.80.0.0/16 overlaps with 10.80.3.0/24 on local interface eth1"),
                 LocalStatus.warnings(
                         netmap, "wgf0", List.of(attached("eth1", "10.80.3.4", 24), attached("wgf1", "10.80.0.1", 32))));
     }
@@ -142,9 +144,8 @@ class HostNetworksTest {
 
         assertEquals("pool-overlap", thrown.slug());
         assertEquals(
-                "the cluster's pool 10.80.0.0/16 overlaps with 10.80.3.0/24 on interface eth1 of this host, and one"
-                        + " would hide the other; the token is not used: take that network off this host, or choose"
-                        + " another --pool for the cluster",
+                "cluster pool 10.80.0.0/16 overlaps with 10.80.3.0/24 on local interface eth1; remove that"
+                        + " subnet from this host, or choose another --pool for the cluster (the token was not used)",
                 thrown.getMessage());
         assertFalse(Files.exists(temp.resolve("node")));
     }

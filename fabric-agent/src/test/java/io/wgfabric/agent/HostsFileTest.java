@@ -87,7 +87,7 @@ class HostsFileTest {
                 text.contains("\n10.9.0.2 web-2.fabric.internal web-2\nfd09::2 web-2.fabric.internal web-2\n"), text);
 
         hosts.update(netmap(null, 2));
-        assertTrue(!Files.readString(file).contains("web-1"), "it has gone");
+        assertTrue(!Files.readString(file).contains("web-1"), "the removed node must not be listed");
         new HostsFile(file, "wgf0", false).update(null);
         assertEquals(ORIGINAL + "\n", Files.readString(file));
     }

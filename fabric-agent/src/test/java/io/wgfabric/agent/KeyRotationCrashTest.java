@@ -74,8 +74,8 @@ class KeyRotationCrashTest {
             rotations += mesh.rotations;
             withPresharedKey += mesh.withPresharedKey;
         }
-        assertTrue(withPresharedKey > rotations, "they use pre-shared keys: " + withPresharedKey);
-        assertTrue(rotations > SEEDS, "the runs rotate: " + rotations);
+        assertTrue(withPresharedKey > rotations, "too few handshakes used a PSK: " + withPresharedKey);
+        assertTrue(rotations > SEEDS, "too few rotations: " + rotations);
     }
 
     /** The on-disk and kernel state of an agent, which survives a crash. */
@@ -157,7 +157,7 @@ class KeyRotationCrashTest {
         void start() {
             nodes.forEach(node -> reconcile(node, Integer.MAX_VALUE, null));
             completeHandshakes();
-            nodes.forEach(node -> reconcile(node, Integer.MAX_VALUE, "at the start"));
+            nodes.forEach(node -> reconcile(node, Integer.MAX_VALUE, "initial convergence"));
         }
 
         /** Performs one random action on a random node. */

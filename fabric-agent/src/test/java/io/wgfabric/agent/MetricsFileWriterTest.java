@@ -33,7 +33,7 @@ class MetricsFileWriterTest {
         await().until(() -> Files.exists(file));
         assertEquals("a 1\n", Files.readString(file));
         assertEquals("rw-r--r--", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
-        assertEquals(List.of(file), files(), "nothing is left beside it");
+        assertEquals(List.of(file), files(), "no temporary file may remain");
         metrics.close();
         assertEquals(List.of(), files());
     }

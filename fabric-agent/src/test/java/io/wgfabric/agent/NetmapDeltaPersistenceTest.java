@@ -106,7 +106,10 @@ class NetmapDeltaPersistenceTest {
 
         VerifiedNetmapStore restarted = restored();
         assertEquals(3, currentRevision(restarted));
-        assertEquals(version(3), netmapStore().latestVersion(), "known before anything is verified");
+        assertEquals(
+                version(3),
+                netmapStore().latestVersion(),
+                "the latest version must be known before the netmap is verified");
         assertThrows(CryptoException.class, () -> restarted.accept(full(2)));
         assertEquals("?epoch=1&revision=3&signer=" + signer.id(), restarted.watchQuery(false));
         assertEquals("?epoch=1&revision=3", restarted.watchQuery(true));
@@ -128,7 +131,7 @@ class NetmapDeltaPersistenceTest {
         assertEquals(4, netmapStore.rejectedCount());
         assertFalse(netmapStore.needsFull());
         assertThrows(NetmapGapException.class, () -> netmapStore.acceptDelta(delta(3, 4)));
-        assertEquals(4, netmapStore.rejectedCount(), "a gap is nobody's fault");
+        assertEquals(4, netmapStore.rejectedCount(), "a gap must not count as a rejection");
         assertTrue(netmapStore.needsFull());
 
         assertEquals(2, currentRevision(netmapStore));
@@ -176,11 +179,11 @@ class NetmapDeltaPersistenceTest {
             }
             VerifiedNetmapStore restarted = restored();
             long expected = Math.max(1, lineEnds[length]);
-            assertEquals(expected, currentRevision(restarted), "cut at " + length);
+            assertEquals(expected, currentRevision(restarted), "file truncated to " + length + " bytes");
             boolean atBoundary = length == base.length() || contents[length - 1] == '\n' || length % 50 == 0;
             if (atBoundary && restarted.latestVersion().equals(version(expected))) {
                 restarted.acceptDelta(delta(expected, 9));
-                assertEquals(9, currentRevision(restored()), "cut at " + length + ", then a delta");
+                assertEquals(9, currentRevision(restored()), "delta appended after truncation to " + length + " bytes");
             }
             Files.deleteIfExists(directory.resolve("seen.json"));
         }
@@ -202,9 +205,13 @@ class NetmapDeltaPersistenceTest {
             VerifiedNetmapStore restarted = netmapStore();
             NetmapVerifier.RestoreResult result =
                     restarted.restore(new NodeStore(directory).netmap().orElseThrow());
-            assertEquals(offset < secondDeltaStart ? 1 : 2, currentRevision(restarted), "damaged at " + offset);
+            assertEquals(
+                    offset < secondDeltaStart ? 1 : 2,
+                    currentRevision(restarted),
+                    "file corrupted at offset " + offset);
             if (result.error() == null) {
-                assertEquals(contents.length - 1, offset, "the end of the last line looks like a line that was cut");
+                assertEquals(
+                        contents.length - 1, offset, "only a corrupt final newline may be mistaken for truncation");
             }
         }
         Files.write(file(), contents);
@@ -212,8 +219,11 @@ class NetmapDeltaPersistenceTest {
         middle[base.length() + 200] ^= 0x55;
         Files.write(file(), middle);
         VerifiedNetmapStore restarted = restored();
-        assertEquals(version(3), restarted.latestVersion(), "what was seen lasts");
-        assertEquals("?epoch=1&revision=3", restarted.watchQuery(false), "a full one, and none that is older");
+        assertEquals(version(3), restarted.latestVersion(), "the latest seen version must survive corruption");
+        assertEquals(
+                "?epoch=1&revision=3",
+                restarted.watchQuery(false),
+                "must request a full netmap that is not older than the latest seen");
         assertThrows(NetmapGapException.class, () -> restarted.acceptDelta(delta(3, 4)));
         restarted.accept(full(4));
         restarted.acceptDelta(delta(4, 5));
@@ -239,7 +249,7 @@ class NetmapDeltaPersistenceTest {
         }
         assertTrue(netmapStore.needsFull());
         long size = Files.size(file());
-        assertTrue(size > 32_000 && size < 60_000, size + " bytes");
+        assertTrue(size > 32_000 && size < 60_000, "netmap file size: " + size + " bytes");
         assertEquals("?epoch=1&revision=" + revision, netmapStore.watchQuery(false));
 
         netmapStore.accept(full(revision));

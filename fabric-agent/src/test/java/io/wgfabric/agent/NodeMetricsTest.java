@@ -119,13 +119,18 @@ class NodeMetricsTest {
         assertEquals(
                 0,
                 counter.update(networkWithReceived(Map.of(1, 1000L, 2, 50L))).received(),
-                "an agent that starts again");
+                "the first sample only sets the baseline");
         assertEquals(
                 7, counter.update(networkWithReceived(Map.of(1, 1002L, 2, 55L))).received());
-        assertEquals(7, counter.update(networkWithReceived(Map.of(2, 55L))).received(), "node 1 has gone");
         assertEquals(
-                27, counter.update(networkWithReceived(Map.of(2, 55L, 3, 20L))).received(), "a new one");
+                7, counter.update(networkWithReceived(Map.of(2, 55L))).received(), "total after node 1 is removed");
         assertEquals(
-                30, counter.update(networkWithReceived(Map.of(2, 3L, 3, 20L))).received(), "an entry was made anew");
+                27,
+                counter.update(networkWithReceived(Map.of(2, 55L, 3, 20L))).received(),
+                "total after node 3 is added");
+        assertEquals(
+                30,
+                counter.update(networkWithReceived(Map.of(2, 3L, 3, 20L))).received(),
+                "total after the entry of node 2 is recreated");
     }
 }

@@ -133,7 +133,8 @@ class NodeStoreTest {
         assertEquals(
                 NodeId.of(7), store().hostSettings().exitNode().orElseThrow().node());
         store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(null));
-        assertNull(store().hostSettings().exitNode().orElseThrow().node(), "once there was one, and now there is none");
+        assertNull(
+                store().hostSettings().exitNode().orElseThrow().node(), "a cleared exit node must be stored as null");
         store.hostSettings().saveAdvertisedRoutes(List.of(Prefix.parse("10.3.1.0/24")));
         store.hostSettings().saveDnsEnabled(false);
         store.erase();
@@ -154,7 +155,7 @@ class NodeStoreTest {
         joined();
         Files.writeString(temp.resolve("node").resolve("node.json"), "{");
         IOException thrown = assertThrows(IOException.class, () -> store().identity());
-        assertTrue(String.valueOf(thrown.getMessage()).contains("is damaged"), thrown.getMessage());
+        assertTrue(String.valueOf(thrown.getMessage()).contains("is corrupt"), thrown.getMessage());
     }
 
     @Test
@@ -165,7 +166,7 @@ class NodeStoreTest {
         WireGuardKeys restarted = store().keys();
         assertEquals(next, restarted.next(InterfaceSlot.MAIN));
         assertEquals(next, restarted.promoted(InterfaceSlot.MAIN).current(InterfaceSlot.MAIN));
-        assertFalse(restarted.toString().contains("PrivateKey("), "no key in any text");
+        assertFalse(restarted.toString().contains("PrivateKey("), "toString() must not contain private keys");
     }
 
     /**
@@ -174,7 +175,7 @@ class NodeStoreTest {
      */
     private Path block(String name) throws IOException {
         Path file = temp.resolve("node").resolve(name);
-        return Files.createDirectories(file.resolveSibling(name + ".new").resolve("in the way"));
+        return Files.createDirectories(file.resolveSibling(name + ".new").resolve("blocker"));
     }
 
     /** Replaces the blocking directory with the partial temporary file that an interrupted write leaves behind. */
@@ -193,7 +194,10 @@ class NodeStoreTest {
         Path blocker = block(name);
         assertThrows(IOException.class, () -> store().beginJoin("another token"));
         unblock(blocker);
-        assertNotEquals(first, store().beginJoin("hash"), "the keys of the first attempt are gone");
+        assertNotEquals(
+                first,
+                store().beginJoin("hash"),
+                "a new request ID is required once the first attempt's keys are deleted");
         assertNotEquals(keys, store().publicKeys());
         assertNotEquals(tls.getPublic(), store().pendingTlsKeys().getPublic());
         assertEquals(store().tlsKey(), store().pendingTlsKeys().getPrivate());
@@ -221,7 +225,7 @@ class NodeStoreTest {
         assertThrows(IOException.class, () -> complete(store()));
         unblock(blocker);
         assertFalse(store().hasJoined());
-        assertEquals(request, store().beginJoin("hash"), "so that the first answer comes again");
+        assertEquals(request, store().beginJoin("hash"), "the request ID must be reused to get the original response");
         assertEquals(keys, store().publicKeys());
         assertEquals(tls, store().pendingTlsKeys().getPublic());
         complete(store());
@@ -251,7 +255,7 @@ class NodeStoreTest {
         Files.writeString(directory.resolve("seen.json"), "{\"epoch\":9,\"revision\":9}");
         Path file = directory.resolve(name);
         Files.delete(file);
-        Path blocker = Files.createDirectories(file.resolve("in the way"));
+        Path blocker = Files.createDirectories(file.resolve("blocker"));
         assertThrows(IOException.class, () -> store().erase());
         Files.delete(blocker);
         assertFalse(store().hasJoined() && !name.equals("node.json"));

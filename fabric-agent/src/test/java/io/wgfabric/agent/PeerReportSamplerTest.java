@@ -29,7 +29,7 @@ class PeerReportSamplerTest {
         assertEquals(all, sampler.next(all, false));
 
         all.set(20, PairReport.direct(NodeId.of(20), 25L));
-        assertEquals(all.subList(8, 16), sampler.next(all, false), "a handshake that grows older is no news");
+        assertEquals(all.subList(8, 16), sampler.next(all, false), "an aging handshake must not count as a change");
 
         all.set(1, PairReport.relayed(NodeId.of(1), NodeId.of(2)));
         all.set(5, PairReport.direct(NodeId.of(5), 0L));
@@ -38,7 +38,7 @@ class PeerReportSamplerTest {
         expected.addAll(List.of(all.get(1), all.get(5), all.get(6)));
         assertEquals(expected, sampler.next(all, false));
         assertEquals(all.subList(24, 32), sampler.next(all, false));
-        assertEquals(all, sampler.next(all, true), "after a rest all have their turn");
+        assertEquals(all, sampler.next(all, true), "all peers must be reported after an idle period");
         assertEquals(List.of(), sampler.next(List.of(), false));
     }
 

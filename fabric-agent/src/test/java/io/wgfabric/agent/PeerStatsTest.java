@@ -126,6 +126,6 @@ class PeerStatsTest {
                         PairReport.relayed(NodeId.of(3), NodeId.of(1)),
                         PairReport.direct(NodeId.of(4), null)),
                 PeerStats.of(netmap, paths, actual, NOW).reports(),
-                "of this node itself it says nothing");
+                "must report every peer but not the local node");
     }
 }

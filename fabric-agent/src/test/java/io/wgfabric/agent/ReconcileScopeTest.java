@@ -65,7 +65,7 @@ class ReconcileScopeTest {
 
     private void convergeWith(int size) {
         IntStream.rangeClosed(1, size).forEach(number -> members.add(member(number, null)));
-        assertNull(next(), "the first comparison is of all");
+        assertNull(next(), "the first pass must be a full pass");
     }
 
     /** Runs a pass that converges. */
@@ -117,19 +117,19 @@ class ReconcileScopeTest {
         Member router = member(11, List.of(Prefix.parse("192.168.7.0/24")));
 
         members.add(router);
-        assertNull(next(), "a router came");
+        assertNull(next(), "full pass expected after a subnet router joins");
         members.remove(router);
-        assertNull(next(), "it went");
+        assertNull(next(), "full pass expected after a subnet router leaves");
         members.remove(member(1, null));
-        assertNull(next(), "a hub went");
+        assertNull(next(), "full pass expected after a hub leaves");
         mtu--;
-        assertNull(next(), "the header changed");
+        assertNull(next(), "full pass expected after the netmap header changes");
         members.remove(member(4, null));
         assertTrue(next() != null);
         members.add(member(4, null));
-        assertNull(next(), "this node begins the handshake with an older one");
+        assertNull(next(), "full pass expected when this node initiates a handshake with an older node");
         scope.requestFullPass();
-        assertNull(next(), "somebody changed the interface");
+        assertNull(next(), "full pass expected after an external interface change");
     }
 
     @Test
@@ -191,16 +191,16 @@ class ReconcileScopeTest {
     void trafficOrSettingChangeEndsIdleState() {
         Netmap netmap = idleMeshOf(100);
         setCounters(7, 10, 1_060);
-        assertNull(resync(netmap), "a packet got no answer");
+        assertNull(resync(netmap), "full pass expected after a packet gets no reply");
         setCounters(107, 110, 1_061 + 100 * ReconcileScope.PING_BYTES);
-        assertNull(resync(netmap), "two nodes talk");
+        assertNull(resync(netmap), "full pass expected after application traffic");
         setCounters(0, 3, 0);
-        assertNull(resync(netmap), "the interface is a new one");
+        assertNull(resync(netmap), "full pass expected after the interface is recreated");
         counters = Optional.of(new ReconcileScope.ActivityCounters(new InterfaceCounters(0, 3, 0), 1));
-        assertNull(resync(netmap), "the administrator has chosen an exit node");
+        assertNull(resync(netmap), "full pass expected after a host setting changes");
         assertTrue(Objects.requireNonNull(resync(netmap)).idle());
         counters = Optional.empty();
-        assertNull(resync(netmap), "changes may go unheard");
+        assertNull(resync(netmap), "full pass expected when the counters are unavailable");
     }
 
     @Test

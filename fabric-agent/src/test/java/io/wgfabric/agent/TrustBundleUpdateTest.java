@@ -126,7 +126,7 @@ class TrustBundleUpdateTest {
     void storesNetmapBeforeTrustBundle() throws IOException {
         netmapStore(store).accept(netmap(2, newCa, active, active));
         String last = netmap(3, newCa, retired, retired);
-        Path blocker = store.directory().resolve("authorities.json.new").resolve("in the way");
+        Path blocker = store.directory().resolve("authorities.json.new").resolve("blocker");
         Files.createDirectories(blocker);
         assertThrows(IOException.class, () -> netmapStore(store).accept(last));
 
@@ -178,6 +178,6 @@ class TrustBundleUpdateTest {
     void reportsCorruptTrustBundleFile() throws IOException {
         Files.writeString(store.directory().resolve("authorities.json"), "[]");
         IOException thrown = assertThrows(IOException.class, () -> store.trustBundle());
-        assertTrue(String.valueOf(thrown.getMessage()).contains("damaged"), thrown.getMessage());
+        assertTrue(String.valueOf(thrown.getMessage()).contains("corrupt"), thrown.getMessage());
     }
 }

@@ -102,8 +102,8 @@ class VerifiedNetmapStoreTest {
         CryptoException thrown = assertThrows(CryptoException.class, () -> netmapStore.accept(netmap(1, 5_000)));
 
         assertTrue(String.valueOf(thrown.getMessage())
-                .contains(
-                        "revision 5000 of epoch 1 is of an epoch that is over: the cluster was recovered as epoch 2"));
+                .contains("revision 5000 of epoch 1 belongs to a superseded"
+                        + " epoch: the cluster was recovered as epoch 2"));
         assertEquals(version(2, 40), netmapStore.latestVersion());
     }
 
@@ -143,7 +143,7 @@ class VerifiedNetmapStoreTest {
     @Test
     void rejectsNetmapThatCannotBeStored() throws IOException {
         VerifiedNetmapStore netmapStore = netmapStore();
-        Files.createDirectories(directory.resolve("netmap.jws.new").resolve("in the way"));
+        Files.createDirectories(directory.resolve("netmap.jws.new").resolve("blocker"));
 
         assertThrows(IOException.class, () -> netmapStore.accept(netmap(2, 40)));
 

@@ -24,7 +24,7 @@ class WatchClientTest {
             elapsed = elapsed.plus(backoff);
             attempts++;
         }
-        assertTrue(attempts < 130, attempts + " times in an hour");
+        assertTrue(attempts < 130, "too many attempts in one hour: " + attempts);
         assertEquals(WatchClient.MAX_QUARANTINE_BACKOFF, backoff);
         assertEquals(WatchClient.MAX_BACKOFF, WatchClient.nextBackoff(backoff, WatchClient.MAX_BACKOFF));
     }

@@ -79,7 +79,9 @@ class WireGuardKeysTest {
     void retainsKeyStillInstalledOnInterface() {
         WireGuardKeys withNextKey = keys.withNext(InterfaceSlot.SPARE, next);
         assertSame(
-                withNextKey, advance(withNextKey, keys.publicKeys(), null, actual(next)), "the rotation was given up");
+                withNextKey,
+                advance(withNextKey, keys.publicKeys(), null, actual(next)),
+                "the installed key must be kept after an aborted rotation");
         assertNull(advance(withNextKey, keys.publicKeys(), null, actual(null)).next(InterfaceSlot.SPARE));
         NodeKeys published = new NodeKeys(keys.publicKeys().main(), next.publicKey());
         assertSame(

@@ -15,7 +15,7 @@ public final class Address implements Comparable<Address> {
     private static final Pattern IPV6_PATTERN = Pattern.compile("[0-9A-Fa-f:.]{2,45}");
 
     /** The parse error message. It omits the input, which could be a secret entered in the wrong field. */
-    private static final String INVALID_FORMAT = "an address is written as 10.0.0.1 or fd00::1";
+    private static final String INVALID_FORMAT = "invalid IP address: expected a literal such as 10.0.0.1 or fd00::1";
 
     private final byte[] bytes;
 
@@ -31,7 +31,7 @@ public final class Address implements Comparable<Address> {
      */
     public static Address of(byte[] bytes) {
         if (bytes.length != 4 && bytes.length != 16) {
-            throw new IllegalArgumentException("an address has 4 or 16 bytes, not " + bytes.length);
+            throw new IllegalArgumentException("IP address must be 4 or 16 bytes, got " + bytes.length);
         }
         return new Address(bytes.clone());
     }

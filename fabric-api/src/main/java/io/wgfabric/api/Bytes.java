@@ -30,7 +30,7 @@ public final class Bytes {
             }
             return new Bytes(digest.digest());
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java runtime has SHA-256", e);
+            throw new IllegalStateException("required algorithm SHA-256 is not available in this Java runtime", e);
         }
     }
 

@@ -7,7 +7,7 @@ package io.wgfabric.api;
 public record ClusterId(String text) implements Comparable<ClusterId> {
 
     public ClusterId {
-        IdFormat.check("c-", text, "a cluster id");
+        IdFormat.check("c-", text, "cluster ID");
     }
 
     /**

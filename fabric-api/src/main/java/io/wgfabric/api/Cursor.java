@@ -13,7 +13,8 @@ public record Cursor(long epoch, long entry) {
 
     public Cursor {
         if (epoch < 1 || entry < 0) {
-            throw new IllegalArgumentException("a cursor is written as EPOCH:ENTRY, such as 1:42");
+            throw new IllegalArgumentException(
+                    "invalid cursor: epoch must be at least 1 and entry must not be negative, e.g. 1:42");
         }
     }
 
@@ -24,7 +25,7 @@ public record Cursor(long epoch, long entry) {
      */
     public static Cursor parse(String text) {
         if (!text.matches("[0-9]{1,18}:[0-9]{1,18}")) {
-            throw new IllegalArgumentException("a cursor is written as EPOCH:ENTRY, such as 1:42");
+            throw new IllegalArgumentException("invalid cursor: expected EPOCH:ENTRY, e.g. 1:42");
         }
         int colon = text.indexOf(':');
         return new Cursor(Long.parseLong(text, 0, colon, 10), Long.parseLong(text.substring(colon + 1)));

@@ -38,7 +38,7 @@ public record DeviceSpec(
 
     static List<Address> requireOnePerFamily(List<Address> addresses) {
         if (addresses.stream().map(Address::isV4).distinct().count() < addresses.size()) {
-            throw new IllegalArgumentException("a node has at most one IPv4 and one IPv6 address");
+            throw new IllegalArgumentException("at most one IPv4 and one IPv6 address are allowed per node");
         }
         return addresses.stream().sorted().toList();
     }

@@ -34,7 +34,7 @@ public record DnsSettings(
             requireDomain(domain);
             servers = List.copyOf(servers);
             if (servers.size() > 3) {
-                throw new IllegalArgumentException("a domain has at most three name servers");
+                throw new IllegalArgumentException("a domain can have at most 3 upstream DNS servers");
             }
         }
     }

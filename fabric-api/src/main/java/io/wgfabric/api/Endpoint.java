@@ -6,12 +6,11 @@ package io.wgfabric.api;
  * @param port 1 to 65535
  */
 public record Endpoint(Address address, int port) implements Comparable<Endpoint> {
-    private static final String INVALID_FORMAT =
-            "an endpoint is written as ADDRESS:PORT, that of IPv6 as [ADDRESS]:PORT";
+    private static final String INVALID_FORMAT = "invalid endpoint: expected ADDRESS:PORT, or [ADDRESS]:PORT for IPv6";
 
     public Endpoint {
         if (port < 1 || port > 65_535) {
-            throw new IllegalArgumentException("a port lies between 1 and 65535, not " + port);
+            throw new IllegalArgumentException("port must be between 1 and 65535, got " + port);
         }
     }
 

@@ -17,7 +17,8 @@ final class IdFormat {
 
     static void check(String prefix, String text, String description) {
         if (!isValid(prefix, text)) {
-            throw new IllegalArgumentException(description + " looks like " + prefix + "0123456789abc");
+            throw new IllegalArgumentException(
+                    "invalid " + description + ": expected the form " + prefix + "0123456789abc");
         }
     }
 

@@ -49,11 +49,13 @@ public record IdentityProvider(
         scopes = List.copyOf(scopes);
         roles = Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(roles)));
         if (issuer.length() > MAX_LENGTH || !isSecureUrl(issuer)) {
-            throw new IllegalArgumentException("an issuer is a URL such as https://id.example.net/realms/staff");
+            throw new IllegalArgumentException(
+                    "invalid issuer: expected an HTTPS URL such as https://id.example.net/realms/staff");
         }
         if (!scopes.contains("openid") || roles.isEmpty() || scopes.size() + roles.size() > MAX_ITEMS) {
             throw new IllegalArgumentException(
-                    "a provider needs the scope openid and the role of a group; at most " + MAX_ITEMS + " in all");
+                    "identity provider needs the openid scope and at least one group role, with at most " + MAX_ITEMS
+                            + " scopes and roles in total");
         }
         boolean printable = Stream.of(List.of(client, groupsClaim), scopes, roles.keySet())
                 .flatMap(Collection::stream)
@@ -61,11 +63,11 @@ public record IdentityProvider(
                         && value.length() <= MAX_LENGTH
                         && value.chars().noneMatch(Character::isISOControl));
         if (!printable) {
-            throw new IllegalArgumentException(
-                    "a client, claim, scope or group has 1 to " + MAX_LENGTH + " printable characters");
+            throw new IllegalArgumentException("client ID, groups claim, scopes and group names must be 1 to "
+                    + MAX_LENGTH + " printable characters");
         }
         if (recheck.compareTo(MIN_RECHECK) < 0 || recheck.compareTo(MAX_RECHECK) > 0) {
-            throw new IllegalArgumentException("an account is checked again after 5 seconds to an hour");
+            throw new IllegalArgumentException("recheck interval must be between 5 seconds and 1 hour");
         }
     }
 

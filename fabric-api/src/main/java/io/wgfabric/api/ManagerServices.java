@@ -31,10 +31,10 @@ public record ManagerServices(
         checkHostPort(api);
         checkHostPort(replication);
         if (level != null && level < 1) {
-            throw new IllegalArgumentException("a level is at least 1");
+            throw new IllegalArgumentException("feature level must be at least 1");
         }
         if (key != null && key.length() != KEY_BYTES) {
-            throw new IllegalArgumentException("a manager's public key has " + KEY_BYTES + " bytes");
+            throw new IllegalArgumentException("manager public key must be " + KEY_BYTES + " bytes");
         }
     }
 
@@ -50,7 +50,8 @@ public record ManagerServices(
 
     private static void checkHostPort(String text) {
         if (text.length() > MAX_LENGTH || !HOST_PORT_PATTERN.matcher(text).matches()) {
-            throw new IllegalArgumentException("a manager's address is HOST:PORT, with a DNS name or an IP address");
+            throw new IllegalArgumentException(
+                    "invalid manager address: expected HOST:PORT with a DNS name or IP address");
         }
     }
 }

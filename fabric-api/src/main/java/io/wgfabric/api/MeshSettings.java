@@ -20,8 +20,9 @@ public record MeshSettings(Topology topology, @Nullable Duration rotateEvery) {
         if (rotateEvery != null
                 && (rotateEvery.compareTo(Limits.MIN_KEY_ROTATION_INTERVAL) < 0
                         || rotateEvery.compareTo(Limits.MAX_KEY_ROTATION_INTERVAL) > 0)) {
-            throw new IllegalArgumentException("keys are rotated every " + Limits.MIN_KEY_ROTATION_INTERVAL.toSeconds()
-                    + " s to " + Limits.MAX_KEY_ROTATION_INTERVAL.toDays() + " days, or never");
+            throw new IllegalArgumentException(
+                    "key rotation interval must be between " + Limits.MIN_KEY_ROTATION_INTERVAL.toSeconds()
+                            + " seconds and " + Limits.MAX_KEY_ROTATION_INTERVAL.toDays() + " days, or disabled");
         }
     }
 }

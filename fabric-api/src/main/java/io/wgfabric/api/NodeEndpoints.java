@@ -39,10 +39,10 @@ public record NodeEndpoints(
     public NodeEndpoints {
         addresses = List.copyOf(addresses);
         if (addresses.size() > Limits.MAX_ENDPOINTS) {
-            throw new IllegalArgumentException("a node offers at most " + Limits.MAX_ENDPOINTS + " endpoints");
+            throw new IllegalArgumentException("a node can advertise at most " + Limits.MAX_ENDPOINTS + " endpoints");
         }
         if (mainPort == sparePort) {
-            throw new IllegalArgumentException("the ports of the two planes must differ");
+            throw new IllegalArgumentException("main and spare interfaces must use different ports");
         }
         checkPort(mainPort);
         checkPort(sparePort);
@@ -64,7 +64,7 @@ public record NodeEndpoints(
 
     private static void checkPort(int port) {
         if (port < 1 || port > 65_535) {
-            throw new IllegalArgumentException("a port lies between 1 and 65535, not " + port);
+            throw new IllegalArgumentException("port must be between 1 and 65535, got " + port);
         }
     }
 }

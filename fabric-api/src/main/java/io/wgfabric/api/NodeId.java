@@ -7,7 +7,7 @@ package io.wgfabric.api;
 public record NodeId(String text) implements Comparable<NodeId> {
 
     public NodeId {
-        IdFormat.check("n-", text, "a node id");
+        IdFormat.check("n-", text, "node ID");
     }
 
     /**

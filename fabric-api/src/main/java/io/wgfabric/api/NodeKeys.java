@@ -21,7 +21,7 @@ public record NodeKeys(
         Objects.requireNonNull(spare);
 
         if ((mainGeneration != null && mainGeneration < 1) || (spareGeneration != null && spareGeneration < 1)) {
-            throw new IllegalArgumentException("the generations of pre-shared keys are counted from 1");
+            throw new IllegalArgumentException("PSK generation must be at least 1");
         }
     }
 
@@ -38,10 +38,10 @@ public record NodeKeys(
     public void requireValidForAgent(Role role) {
         if (role == Role.DEVICE) {
             throw new IllegalArgumentException(
-                    "a device has no agent: open the link of its token, or use 'fabric device add'");
+                    "cannot join an agent with the device role; open" + " the token's link or use 'fabric device add'");
         }
         if (main.equals(spare)) {
-            throw new IllegalArgumentException("the keys of the two planes must differ");
+            throw new IllegalArgumentException("main and spare interfaces must use different keys");
         }
     }
 

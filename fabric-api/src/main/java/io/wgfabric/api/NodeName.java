@@ -11,8 +11,8 @@ public record NodeName(String text) implements Comparable<NodeName> {
 
     public NodeName {
         if (!PATTERN.matcher(text).matches()) {
-            throw new IllegalArgumentException(
-                    "a name is 1 to 63 characters of a-z 0-9 and -, and begins and ends with a letter or digit");
+            throw new IllegalArgumentException("invalid name: must be 1 to 63 characters of a-z, 0-9"
+                    + " and '-', and start and end with a letter or digit");
         }
     }
 

@@ -34,7 +34,7 @@ public record NodeRouting(
                 ? null
                 : approved.stream().filter(standby::contains).toList();
         if (offered.size() > Limits.MAX_ROUTES || approved.size() > Limits.MAX_ROUTES) {
-            throw new IllegalArgumentException("a node forwards to at most " + Limits.MAX_ROUTES + " networks");
+            throw new IllegalArgumentException("a node can have at most " + Limits.MAX_ROUTES + " subnet routes");
         }
     }
 

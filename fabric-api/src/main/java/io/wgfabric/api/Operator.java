@@ -15,7 +15,8 @@ public record Operator(OperatorId id, String name, AccessLevel access, Bytes sec
         Objects.requireNonNull(id);
         Objects.requireNonNull(access);
         if (secretHash.length() != 32 || name.isEmpty() || name.length() > Limits.MAX_TAG_LENGTH) {
-            throw new IllegalArgumentException("an operator has a name and a hash of 32 bytes");
+            throw new IllegalArgumentException("operator name must be 1 to " + Limits.MAX_TAG_LENGTH
+                    + " characters and secret hash must be 32 bytes");
         }
     }
 
@@ -31,7 +32,7 @@ public record Operator(OperatorId id, String name, AccessLevel access, Bytes sec
                     return access;
                 }
             }
-            throw new IllegalArgumentException("an operator is 'viewer', 'operator' or 'admin'");
+            throw new IllegalArgumentException("invalid operator role: must be 'viewer', 'operator' or 'admin'");
         }
 
         public String text() {

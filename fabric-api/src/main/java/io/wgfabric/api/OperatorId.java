@@ -7,7 +7,7 @@ package io.wgfabric.api;
 public record OperatorId(String text) implements Comparable<OperatorId> {
 
     public OperatorId {
-        IdFormat.check("o-", text, "an operator id");
+        IdFormat.check("o-", text, "operator ID");
     }
 
     /**

@@ -28,7 +28,8 @@ public record PortRange(Protocol protocol, int first, int last) {
 
     public PortRange {
         if (first < 0 || first > last || last > MAX_PORT) {
-            throw new IllegalArgumentException("ports lie between 0 and " + MAX_PORT + ", the lower one first");
+            throw new IllegalArgumentException(
+                    "invalid port range: ports must be between 0 and " + MAX_PORT + ", with the lower port first");
         }
     }
 
@@ -62,7 +63,8 @@ public record PortRange(Protocol protocol, int first, int last) {
     }
 
     private static IllegalArgumentException invalidFormat() {
-        return new IllegalArgumentException("ports are written as tcp/5432, udp/53, tcp/8000-8100, tcp, udp or icmp");
+        return new IllegalArgumentException(
+                "invalid ports: expected a form such as tcp/5432, udp/53, tcp/8000-8100, tcp, udp or icmp");
     }
 
     /** Returns whether this range covers all ports of its protocol. */

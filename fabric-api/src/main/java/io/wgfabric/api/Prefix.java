@@ -11,14 +11,15 @@ import java.util.TreeSet;
  * by length.
  */
 public record Prefix(Address address, int length) implements Comparable<Prefix> {
-    private static final String INVALID_FORMAT = "a prefix is written as 10.0.0.0/16 or fd00::/64";
+    private static final String INVALID_FORMAT =
+            "invalid prefix: expected CIDR notation such as 10.0.0.0/16 or fd00::/64";
 
     public Prefix {
         if (length < 0 || length > address.bits()) {
-            throw new IllegalArgumentException("a prefix of " + address + " cannot have " + length + " bits");
+            throw new IllegalArgumentException("invalid prefix length " + length + " for address " + address);
         }
         if (!address.masked(length).equals(address)) {
-            throw new IllegalArgumentException(address + "/" + length + " has host bits set");
+            throw new IllegalArgumentException("invalid prefix " + address + "/" + length + ": host bits must be zero");
         }
     }
 
@@ -29,7 +30,7 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
      */
     public static Prefix of(Address address, int length) {
         if (length < 0 || length > address.bits()) {
-            throw new IllegalArgumentException("a prefix of " + address + " cannot have " + length + " bits");
+            throw new IllegalArgumentException("invalid prefix length " + length + " for address " + address);
         }
         return new Prefix(address.masked(length), length);
     }
@@ -94,7 +95,7 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
      */
     public Address at(BigInteger index) {
         if (index.signum() < 0 || index.compareTo(size()) >= 0) {
-            throw new IllegalArgumentException(this + " has no address number " + index);
+            throw new IllegalArgumentException("address index " + index + " is out of range for " + this);
         }
         return Address.of(address.value().add(index), address.bits() / 8);
     }
@@ -115,7 +116,7 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
      */
     public BigInteger indexOf(Address member) {
         if (!contains(member)) {
-            throw new IllegalArgumentException(member + " is not in " + this);
+            throw new IllegalArgumentException("address " + member + " is outside prefix " + this);
         }
         return member.value().subtract(address.value());
     }

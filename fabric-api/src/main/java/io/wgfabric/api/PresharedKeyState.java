@@ -16,7 +16,8 @@ public record PresharedKeyState(int generation, boolean on) {
 
     public PresharedKeyState {
         if (generation < 0 || (on && generation == 0)) {
-            throw new IllegalArgumentException("the generations of pre-shared keys are counted from 1");
+            throw new IllegalArgumentException(
+                    "PSK generation must not be negative, and must be at least 1 when PSKs are enabled");
         }
     }
 

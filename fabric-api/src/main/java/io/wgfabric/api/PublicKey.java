@@ -26,10 +26,10 @@ public final class PublicKey implements Comparable<PublicKey> {
      */
     public static PublicKey of(byte[] bytes) {
         if (bytes.length != BYTES) {
-            throw new IllegalArgumentException("a public key has 32 bytes, not " + bytes.length);
+            throw new IllegalArgumentException("public key must be 32 bytes, got " + bytes.length);
         }
         if (Arrays.equals(bytes, new byte[BYTES])) {
-            throw new IllegalArgumentException("a public key of zeros is no key");
+            throw new IllegalArgumentException("public key must not be all zeros");
         }
         return new PublicKey(bytes.clone());
     }
@@ -41,12 +41,12 @@ public final class PublicKey implements Comparable<PublicKey> {
      */
     public static PublicKey parse(String text) {
         if (text.length() != TEXT_LENGTH) {
-            throw new IllegalArgumentException("a public key is written in 44 characters of Base64");
+            throw new IllegalArgumentException("invalid public key: expected 44 characters of Base64");
         }
         byte[] decoded = Base64.getDecoder().decode(text);
         PublicKey key = of(decoded);
         if (!key.toString().equals(text)) {
-            throw new IllegalArgumentException("a public key in Base64 must be canonical");
+            throw new IllegalArgumentException("invalid public key: Base64 encoding is not canonical");
         }
         return key;
     }

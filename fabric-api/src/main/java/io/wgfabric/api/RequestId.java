@@ -14,7 +14,8 @@ public record RequestId(String text) implements Comparable<RequestId> {
 
     public RequestId {
         if (!PATTERN.matcher(text).matches()) {
-            throw new IllegalArgumentException("a request id is 1 to 128 characters of A-Z a-z 0-9 . _ : -");
+            throw new IllegalArgumentException(
+                    "invalid request ID: must be 1 to 128 characters of A-Z a-z 0-9 . _ : -");
         }
     }
 

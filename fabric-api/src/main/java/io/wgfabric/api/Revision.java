@@ -9,7 +9,7 @@ public record Revision(long number) implements Comparable<Revision> {
 
     public Revision {
         if (number < 0) {
-            throw new IllegalArgumentException("a revision is not negative");
+            throw new IllegalArgumentException("revision must not be negative");
         }
     }
 

@@ -25,7 +25,7 @@ public enum Role {
                 return role;
             }
         }
-        throw new IllegalArgumentException("a role is 'peer', 'device' or 'manager'");
+        throw new IllegalArgumentException("invalid role: must be 'peer', 'device' or 'manager'");
     }
 
     public String text() {

@@ -84,8 +84,8 @@ public record Selector(Kind kind, String value) implements Comparable<Selector> 
     /** Creates the parse error. It omits the input, which could be a secret entered in the wrong field. */
     private static IllegalArgumentException invalidFormat() {
         return new IllegalArgumentException(
-                "who is meant is written as *, tag:NAME, node:NAME, role:manager, role:peer, role:device, an"
-                        + " address, a network such as 192.168.7.0/24, internet, or the name of a group");
+                "invalid selector: expected *, tag:NAME, node:NAME, role:manager, role:peer, role:device,"
+                        + " an IP address, a subnet such as 192.168.7.0/24, internet, or a group name");
     }
 
     /** Returns the prefix of a {@link Kind#NETWORK} selector. Must not be called for other kinds. */

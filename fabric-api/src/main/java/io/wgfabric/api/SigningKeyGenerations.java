@@ -19,7 +19,8 @@ public record SigningKeyGenerations(int oldest, int used, int newest, Instant si
     public SigningKeyGenerations {
         Objects.requireNonNull(since);
         if (oldest < 1 || used < oldest || newest < used || newest > oldest + 1) {
-            throw new IllegalArgumentException("there are one or two keys of a kind");
+            throw new IllegalArgumentException(
+                    "invalid signing key generations: must satisfy 1 <= oldest <= used <= newest <= oldest + 1");
         }
     }
 

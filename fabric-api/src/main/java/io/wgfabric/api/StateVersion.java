@@ -13,7 +13,7 @@ public record StateVersion(long epoch, Revision revision) implements Comparable<
     public StateVersion {
         Objects.requireNonNull(revision);
         if (epoch < 0) {
-            throw new IllegalArgumentException("an epoch is not negative");
+            throw new IllegalArgumentException("epoch must not be negative");
         }
     }
 

@@ -7,7 +7,7 @@ package io.wgfabric.api;
 public record TokenId(String text) implements Comparable<TokenId> {
 
     public TokenId {
-        IdFormat.check("t-", text, "a token id");
+        IdFormat.check("t-", text, "token ID");
     }
 
     /**

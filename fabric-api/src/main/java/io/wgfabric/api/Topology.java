@@ -25,6 +25,6 @@ public enum Topology {
                 return topology;
             }
         }
-        throw new IllegalArgumentException("a topology is mesh or hub");
+        throw new IllegalArgumentException("invalid topology: must be 'mesh' or 'hub'");
     }
 }

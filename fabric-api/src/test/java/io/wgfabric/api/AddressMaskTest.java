@@ -22,6 +22,6 @@ class AddressMaskTest {
                     address.value().shiftRight(hostBits).shiftLeft(hostBits),
                     Prefix.of(address, length).address().value());
         }
-        assertEquals(Address.parse(text), address, "the address itself stays");
+        assertEquals(Address.parse(text), address, "masking must not modify the original address");
     }
 }

@@ -25,16 +25,17 @@ public final class AuditVerifier {
     public @Nullable String check(Bytes previousHash, AuditEntry entry) {
         AuditEntry previous = last;
         if (previous != null && entry.number() != previous.number() + 1) {
-            return "entry " + entry.number() + " follows entry " + previous.number() + ": there is a gap";
+            return "audit log has a gap: entry " + entry.number() + " follows entry " + previous.number();
         }
         if (previous != null && !previousHash.equals(previous.hash())) {
-            return "entry " + entry.number() + " does not follow entry " + previous.number() + ": one was changed";
+            return "entry " + entry.number() + " does not chain to entry " + previous.number()
+                    + ": one of them was modified";
         }
         if (entry.number() == 1 && !previousHash.equals(AuditChain.INITIAL_HASH)) {
-            return "entry 1 does not begin the chain";
+            return "entry 1 does not start from the initial hash of the audit log";
         }
         if (!AuditChain.verify(previousHash, entry)) {
-            return "entry " + entry.number() + " was changed: its hash is not that of what it says";
+            return "entry " + entry.number() + " was modified: its hash does not match its contents";
         }
         first = previous == null ? entry : first;
         last = entry;

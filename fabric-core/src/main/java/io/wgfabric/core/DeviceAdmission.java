@@ -172,13 +172,14 @@ public final class DeviceAdmission {
         gateways.filter(node -> exit && node.routing().approved().stream().noneMatch(subnet -> subnet.length() == 0))
                 .findFirst()
                 .ifPresent(node -> {
-                    throw invalid("gateway " + node.name()
-                            + " is no exit node; run 'fabric peer offer 0.0.0.0/0,::/0' there, and approve that");
+                    throw invalid(
+                            "gateway " + node.name()
+                                    + " is not an exit node; run 'fabric peer offer 0.0.0.0/0,::/0' on it and approve the routes");
                 });
     }
 
     private DeviceConfig config(FabricView view, NodeId id, PublicKey key, boolean exit) {
-        Node device = view.node(id).orElseThrow(() -> invalid("this device was added and removed since"));
+        Node device = view.node(id).orElseThrow(() -> invalid("this device was removed after it was added"));
         if (!device.keys().main().equals(key)) {
             throw ReplicatedFabric.requestIdReused();
         }
@@ -294,7 +295,7 @@ public final class DeviceAdmission {
         if (names != null) {
             return names.stream()
                     .map(name -> (NodeId.isValid(name) ? view.node(new NodeId(name)) : view.node(new NodeName(name)))
-                            .orElseThrow(() -> invalid("a gateway is no node of this cluster; see 'fabric node list'")))
+                            .orElseThrow(() -> invalid("gateway node not found; see 'fabric node list'")))
                     .toList();
         }
         return gatewaySettings(view) != null
@@ -314,7 +315,8 @@ public final class DeviceAdmission {
                         .flatMap(node -> node.endpoints().addresses().stream())
                         .findFirst()
                         .map(Address::toString))
-                .orElseThrow(() -> invalid("devices need a gateway; name a hub: fabric device gateways NODE"));
+                .orElseThrow(() -> invalid(
+                        "no gateway is available for devices; choose a hub with 'fabric device gateways NODE'"));
         return new GatewaySettings(
                 key,
                 host,

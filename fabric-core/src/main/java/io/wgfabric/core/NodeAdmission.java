@@ -144,13 +144,13 @@ public final class NodeAdmission {
             Node node = response.node();
             LOGGER.log(
                     Level.INFO,
-                    "node {0} ({1}) joined from {2}, request {3}",
+                    "Node {0} ({1}) joined from {2}, request {3}",
                     node.name(),
                     node.id(),
                     actor.from(),
                     requestId);
         } else {
-            LOGGER.log(Level.DEBUG, "a join from {0} failed: {1}, request {2}", actor.from(), failure, requestId);
+            LOGGER.log(Level.DEBUG, "Join from {0} failed: {1}, request {2}", actor.from(), failure, requestId);
         }
     }
 
@@ -245,7 +245,7 @@ public final class NodeAdmission {
                 .filter(member -> !member.isQuarantined())
                 .orElseThrow(() -> new RejectedException(new Rejection(
                         Reason.NODE_UNKNOWN,
-                        "this node joined and was removed or quarantined since; ask the operator")));
+                        "this node was removed or quarantined after it joined; contact the cluster operator")));
         SignedNetmap netmap = node.isPending()
                 ? null
                 : netmaps.atLeast(new StateVersion(view.stateVersion().epoch(), minRevision), view, id)

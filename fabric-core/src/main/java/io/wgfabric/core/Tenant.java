@@ -29,7 +29,7 @@ public final class Tenant {
 
     Tenant(Fabric fabric, TokenIssuer tokens, String name) {
         if (!name.matches("[A-Za-z0-9._-]{1,56}")) {
-            throw new IllegalArgumentException("the name of a tenant is 1 to 56 characters of A-Z a-z 0-9 . _ -");
+            throw new IllegalArgumentException("tenant name must be 1 to 56 characters of A-Z a-z 0-9 . _ -");
         }
         this.fabric = fabric;
         this.tokens = tokens;
@@ -51,8 +51,7 @@ public final class Tenant {
         if (!spec.role().equals(Role.PEER.text())
                 || (spec.tags() != null
                         && spec.tags().stream().anyMatch(existing -> existing.startsWith(TenantHandler.TAG_PREFIX)))) {
-            throw new IllegalArgumentException(
-                    "the token of a tenant is for peers, and gets that tenant's tag by itself");
+            throw new IllegalArgumentException("tenant token must have the role 'peer' and no explicit tenant tag");
         }
         return fabric.freshView()
                 .thenCompose(view -> TenantHandler.hasTenant(view.cluster().orElseThrow(), tag)

@@ -30,7 +30,7 @@ public final class TokenIssuer {
     public record IssuedToken(Token token, String text) {
         @Override
         public String toString() {
-            return "Issued[" + token.id() + "]";
+            return "IssuedToken[" + token.id() + "]";
         }
     }
 

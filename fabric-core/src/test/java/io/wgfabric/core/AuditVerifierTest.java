@@ -90,7 +90,7 @@ class AuditVerifierTest {
         altered.set(1, changed);
 
         String error = nonNull(firstError(AuditChain.INITIAL_HASH, altered));
-        assertTrue(error.startsWith("entry 2 was changed"), error);
+        assertTrue(error.startsWith("entry 2 was modified"), error);
     }
 
     @Test
@@ -98,7 +98,7 @@ class AuditVerifierTest {
         List<AuditEntry> gap = new ArrayList<>(entries);
         gap.remove(2);
 
-        assertEquals("entry 4 follows entry 2: there is a gap", firstError(AuditChain.INITIAL_HASH, gap));
+        assertEquals("audit log has a gap: entry 4 follows entry 2", firstError(AuditChain.INITIAL_HASH, gap));
     }
 
     @Test
@@ -107,7 +107,7 @@ class AuditVerifierTest {
 
         assertNull(verifier.check(AuditChain.INITIAL_HASH, entries.get(0)));
         String error = nonNull(verifier.check(AuditChain.INITIAL_HASH, entries.get(1)));
-        assertTrue(error.startsWith("entry 2 does not follow entry 1"), error);
+        assertTrue(error.startsWith("entry 2 does not chain to entry 1"), error);
     }
 
     private static String nonNull(@Nullable String text) {

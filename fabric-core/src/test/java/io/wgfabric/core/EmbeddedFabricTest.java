@@ -198,7 +198,7 @@ class EmbeddedFabricTest {
         controller.tick();
         now[0] = now[0].plus(LeaderController.DRAIN_DELAY);
         controller.tick();
-        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "one node has not moved its pairs yet");
+        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait until every node has converged");
 
         convergeAndTick(presence, controller, now, a, b);
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
@@ -218,7 +218,7 @@ class EmbeddedFabricTest {
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
         convergeAndTick(presence, controller, now, a);
-        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "who was not heard of may still be there");
+        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait for a node that is only briefly silent");
         now[0] = now[0].plus(LeaderController.SKIP_SILENT_AFTER);
         convergeAndTick(presence, controller, now, a);
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
@@ -250,7 +250,8 @@ class EmbeddedFabricTest {
                 List.of(b.node().id()),
                 null);
         heartbeatAndTick(presence, controller, now, a, waiting);
-        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "it is only just away");
+        assertEquals(
+                KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait for a peer that has only just gone silent");
         now[0] = now[0].plus(LeaderController.SKIP_SILENT_AFTER);
         heartbeatAndTick(presence, controller, now, a, waiting);
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
@@ -358,7 +359,7 @@ class EmbeddedFabricTest {
         FabricView view = fabric.fabric().view();
         KeyRotation rotation = view.node(node.node().id()).orElseThrow().rotation();
         if (rotation == null) {
-            throw new AssertionError("the rotation is over");
+            throw new AssertionError("expected a key rotation in progress");
         }
         return rotation.phase();
     }

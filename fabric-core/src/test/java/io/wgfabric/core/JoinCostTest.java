@@ -206,26 +206,24 @@ class JoinCostTest {
         JoinCost small = measureJoins(SMALL_CLUSTER);
         JoinCost large = measureJoins(LARGE_CLUSTER);
         for (JoinCost cost : List.of(small, large)) {
-            assertEquals(1, cost.commands(), "commands in the log");
-            assertEquals(3, cost.decodes(), "decodings: the command when it is tried and applied, and the outcome");
+            assertEquals(1, cost.commands(), "log entries per join");
+            assertEquals(3, cost.decodes(), "decodes per join: dry run, apply and outcome");
             // One signature per join, plus an occasional full netmap when the deltas outgrow the base.
             assertAtMost(
-                    1 + 1.0 / JOINS,
-                    cost.signatures(),
-                    "signatures of the configuration, for " + WATCHERS + " watchers");
-            assertAtMost(600, cost.commandBytes(), "bytes in the log");
-            assertAtMost(600, cost.deltaBytes(), "bytes to each watcher");
-            assertAtMost(1 << 20, cost.managerAllocation(), "bytes that the manager allocates");
-            assertAtMost(160 << 10, cost.watcherAllocation(), "bytes that a watcher allocates");
+                    1 + 1.0 / JOINS, cost.signatures(), "netmap signatures per join with " + WATCHERS + " watchers");
+            assertAtMost(600, cost.commandBytes(), "log bytes per join");
+            assertAtMost(600, cost.deltaBytes(), "delta bytes per watcher");
+            assertAtMost(1 << 20, cost.managerAllocation(), "bytes allocated by the manager");
+            assertAtMost(160 << 10, cost.watcherAllocation(), "bytes allocated by a watcher");
         }
         assertAtMost(
                 1.5 * small.managerAllocation(),
                 large.managerAllocation(),
-                "bytes that the manager allocates, beside " + small.managerAllocation());
+                "bytes allocated by the manager (small cluster: " + small.managerAllocation() + ")");
         assertAtMost(
                 1.5 * small.watcherAllocation(),
                 large.watcherAllocation(),
-                "bytes that a watcher allocates, beside " + small.watcherAllocation());
+                "bytes allocated by a watcher (small cluster: " + small.watcherAllocation() + ")");
     }
 
     private void submit(Command command) {
@@ -256,7 +254,7 @@ class JoinCostTest {
         submit(new SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
         double small = allocationPerJoin(SMALL_CLUSTER);
         double large = allocationPerJoin(LARGE_CLUSTER);
-        assertAtMost(1.1 * small, large, "bytes that the manager allocates, beside " + small);
+        assertAtMost(1.1 * small, large, "bytes allocated by the manager (small cluster: " + small + ")");
     }
 
     @Test
@@ -297,12 +295,13 @@ class JoinCostTest {
                         .summaryStatistics();
                 long signatures = fabric.keyring().signer().signatureCount() - signaturesBefore;
                 System.out.printf(
-                        "figure: a rule among %d in a %s: %d signatures, %d bytes to each of %d%n",
+                        "figure: one rule change with %d nodes in a %s topology:"
+                                + " %d signatures, %d bytes to each of %d nodes%n",
                         size, topology.text(), signatures, bytes.getMax(), bytes.getCount());
-                assertEquals(topology == Topology.MESH ? size : 2, bytes.getCount(), "nodes that are told");
+                assertEquals(topology == Topology.MESH ? size : 2, bytes.getCount(), "nodes that receive a delta");
                 // A full netmap is occasionally signed in addition to the delta.
                 assertAtMost(topology == Topology.MESH ? 2 : 4, (double) signatures, "signatures");
-                assertAtMost(800, bytes.getMax(), "bytes to each");
+                assertAtMost(800, bytes.getMax(), "delta bytes per node");
             }
         }
     }
@@ -324,6 +323,6 @@ class JoinCostTest {
     }
 
     private static void assertAtMost(double limit, double measured, String description) {
-        assertTrue(measured <= limit, description + ": " + measured + ", and at most " + limit + " were expected");
+        assertTrue(measured <= limit, description + ": expected at most " + limit + ", but was " + measured);
     }
 }

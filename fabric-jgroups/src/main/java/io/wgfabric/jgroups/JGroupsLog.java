@@ -202,7 +202,7 @@ public final class JGroupsLog implements ReplicatedLog {
          */
         public Builder epoch(long value) {
             if (value < 1) {
-                throw new IllegalArgumentException("an epoch is at least 1");
+                throw new IllegalArgumentException("epoch must be at least 1");
             }
             epoch = value;
             return this;
@@ -218,7 +218,8 @@ public final class JGroupsLog implements ReplicatedLog {
 
         private static String checkName(String name) {
             if (!NAME_PATTERN.matcher(name).matches()) {
-                throw new IllegalArgumentException("'" + name + "' is no name: 1 to 64 of A-Z a-z 0-9 . _ -");
+                throw new IllegalArgumentException(
+                        "invalid name '" + name + "': must be 1 to 64 characters from A-Z a-z 0-9 . _ -");
             }
             return name;
         }
@@ -367,18 +368,19 @@ public final class JGroupsLog implements ReplicatedLog {
         public JGroupsLog build() {
             InetSocketAddress address = Objects.requireNonNull(bind, "bind");
             if (address.isUnresolved() || (advertised != null && advertised.isUnresolved())) {
-                throw new LogException(Outcome.NOT_APPLIED, "the address to bind or to advertise has no IP address");
+                throw new LogException(
+                        Outcome.NOT_APPLIED, "bind and advertised addresses must be resolved IP addresses");
             }
             if (address.getAddress().isAnyLocalAddress() && advertised == null) {
                 throw new LogException(
-                        Outcome.NOT_APPLIED, "a member that binds to all interfaces must advertise an address");
+                        Outcome.NOT_APPLIED, "an advertised address is required when binding to all interfaces");
             }
             SSLContext context = tls;
             if (context == null) {
                 boolean loopback = address.getAddress().isLoopbackAddress();
                 if (!plaintext || !loopback) {
                     throw new LogException(
-                            Outcome.NOT_APPLIED, "a member needs TLS; plaintext is for the loopback address only");
+                            Outcome.NOT_APPLIED, "TLS is required; plaintext is allowed only on the loopback address");
                 }
             }
             TransportConfig transport = new TransportConfig(

@@ -30,7 +30,7 @@ class ClusterBootstrapSafetyTest {
             assertEquals("2", cluster.node("b").append("two"));
             cluster.awaitConvergence();
             cluster.stop("c");
-            assertEquals("3", restarted.append("its vote counts again"));
+            assertEquals("3", restarted.append("committed with the restored vote"));
         }
     }
 
@@ -58,7 +58,7 @@ class ClusterBootstrapSafetyTest {
             cluster.startVoters("a", "b");
             assertEquals("1", cluster.node("b").append("one"));
             TestCluster.TestMember other = otherCluster.bootstrap("z");
-            assertEquals("1", other.append("another one"));
+            assertEquals("1", other.append("other cluster 1"));
             // Let the two clusters discover each other.
             List<InetSocketAddress> otherAddresses = List.copyOf(otherCluster.addresses());
             otherCluster.addresses().addAll(cluster.addresses());
@@ -67,7 +67,7 @@ class ClusterBootstrapSafetyTest {
                     .atMost(TestCluster.TIMEOUT)
                     .until(() -> other.log().status().connected().equals(Set.of("z")) && other.isLeader());
             assertEquals("2", cluster.node("a").append("two"));
-            assertEquals("2", other.append("another two"));
+            assertEquals("2", other.append("other cluster 2"));
             assertEquals(
                     List.of(),
                     List.of("a", "b").stream()

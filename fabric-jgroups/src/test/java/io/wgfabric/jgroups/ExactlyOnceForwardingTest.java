@@ -80,7 +80,7 @@ class ExactlyOnceForwardingTest {
                 }
             }
             System.out.println(
-                    "figure: leader killed: " + completed + " of " + COMMANDS + " answered without a repeat");
+                    "figure: leader killed: " + completed + " of " + COMMANDS + " commands completed without a retry");
             assertTrue(completed > 0);
             b.freshView().toCompletableFuture().get(15, TimeUnit.SECONDS);
             assertEquals(COMMANDS, b.view().tokens().size());

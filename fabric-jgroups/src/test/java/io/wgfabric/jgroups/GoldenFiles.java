@@ -19,8 +19,9 @@ import java.util.stream.Stream;
 
 /**
  * Checks disk and wire encodings against golden files, which must remain readable forever. A file has a description
- * line, followed by a hex and ASCII dump with 16 bytes per line. With {@code -Dgolden.write=true} a missing file is
- * written and the test still fails, so that the file gets reviewed; an existing file is never overwritten.
+ * line, followed by a hex and ASCII dump with 16 bytes per line. Only the bytes are compared, because the description
+ * contains Java names, which may change. With {@code -Dgolden.write=true} a missing file is written and the test still
+ * fails, so that the file gets reviewed; an existing file is never overwritten.
  */
 public final class GoldenFiles {
     private static final Path ROOT = Path.of("src/test/resources/golden");
@@ -32,19 +33,18 @@ public final class GoldenFiles {
     /** Asserts that the bytes match the golden file, and returns the golden bytes. */
     public static byte[] check(String name, Object value, byte[] actual) {
         Path file = ROOT.resolve(name + ".hex");
-        String text = "# " + describe(value) + "\n" + dump(actual);
         try {
             if (!Files.exists(file)) {
                 if (Boolean.getBoolean("golden.write")) {
                     Files.createDirectories(ROOT.resolve(name).getParent());
-                    Files.writeString(file, text);
-                    fail(file + " was written; look at it, commit it, and run again without -Dgolden.write");
+                    Files.writeString(file, "# " + describe(value) + "\n" + dump(actual));
+                    fail("wrote " + file + "; review and commit it, then rerun without -Dgolden.write");
                 }
                 fail(file + " is missing; run once with -Dgolden.write=true");
             }
-            String golden = Files.readString(file);
-            assertEquals(golden, text, name + " is written in another form");
-            return parse(golden);
+            byte[] golden = parse(Files.readString(file));
+            assertEquals(dump(golden), dump(actual), "encoding of " + name + " differs from its golden file");
+            return golden;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

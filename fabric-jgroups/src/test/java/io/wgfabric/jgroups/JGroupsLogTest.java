@@ -72,29 +72,30 @@ class JGroupsLogTest {
         a.log().setMetricsListener(new LogMetricsListener() {
             @Override
             public void entriesWritten(int entries, long nanos) {
-                events.add("wrote " + entries + (nanos > 0 ? " in time" : " in none"));
+                events.add("wrote " + entries + (nanos > 0 ? " with latency" : " without latency"));
             }
 
             @Override
             public void snapshotWritten(long nanos) {
-                events.add("snapshot" + (nanos > 0 ? " in time" : " in none"));
+                events.add("snapshot" + (nanos > 0 ? " with latency" : " without latency"));
             }
 
             @Override
             public void snapshotFailed() {
-                events.add("no snapshot");
+                events.add("snapshot failed");
             }
 
             @Override
             public void commandApplied(long nanos) {
-                events.add("decided" + (nanos > 0 ? " in time" : " in none"));
+                events.add("committed" + (nanos > 0 ? " with latency" : " without latency"));
             }
         });
         assertEquals(0, a.log().snapshotBytes());
         a.append("one");
-        await().atMost(TestCluster.TIMEOUT).until(() -> events.equals(List.of("wrote 1 in time", "decided in time")));
+        await().atMost(TestCluster.TIMEOUT)
+                .until(() -> events.equals(List.of("wrote 1 with latency", "committed with latency")));
         a.log().snapshot().toCompletableFuture().get(10, TimeUnit.SECONDS);
-        assertEquals("snapshot in time", events.get(2));
+        assertEquals("snapshot with latency", events.get(2));
         assertTrue(a.log().snapshotBytes() > 0);
     }
 
@@ -173,10 +174,10 @@ class JGroupsLogTest {
         assertEquals(1, b.replica().restoreCount());
         assertEquals(131, b.replica().size());
         cluster.stop("b");
-        a.log().append("while away".getBytes(UTF_8), Duration.ofMillis(100));
+        a.log().append("while b is down".getBytes(UTF_8), Duration.ofMillis(100));
         TestCluster.TestMember restarted = cluster.start("b");
         restarted.barrier();
-        assertTrue(restarted.replica().size() >= 131, "after a restart the snapshot is there");
+        assertTrue(restarted.replica().size() >= 131, "the snapshot must survive a restart");
         assertEquals(Set.of("a", "b"), restarted.log().status().voters());
     }
 

@@ -46,7 +46,9 @@ class LeaderFailoverTest {
             a.kill();
             long killedAt = System.nanoTime();
             while (!append(log, "after", acknowledged)) {
-                assertTrue(System.nanoTime() - killedAt < FAILOVER_TIMEOUT.toNanos(), "no leader after the kill");
+                assertTrue(
+                        System.nanoTime() - killedAt < FAILOVER_TIMEOUT.toNanos(),
+                        "no new leader was elected after the leader was killed");
             }
             log.barrier(TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
             assertEquals(acknowledged, replica.commands());
@@ -76,16 +78,16 @@ class LeaderFailoverTest {
             append(b, "before", acknowledged);
             a.pause();
             for (int i = 0; i < 20; i++) {
-                append(b, "meanwhile " + i, acknowledged);
+                append(b, "during pause " + i, acknowledged);
             }
             assertEquals(21, acknowledged.size());
             a.resume();
             long term = b.status().term();
             append(c, "after", acknowledged);
             b.removeVoter("c", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
-            append(b, "with a again", acknowledged);
+            append(b, "after a rejoined", acknowledged);
             assertEquals(acknowledged, replica.commands());
-            assertTrue(b.status().term() <= term + 2, "the one that comes back disturbs nobody");
+            assertTrue(b.status().term() <= term + 2, "the resumed member must not trigger repeated elections");
         }
     }
 
@@ -123,6 +125,6 @@ class LeaderFailoverTest {
                 return failure;
             }
         }
-        throw new AssertionError("acknowledged without a quorum");
+        throw new AssertionError("write was acknowledged without a quorum");
     }
 }

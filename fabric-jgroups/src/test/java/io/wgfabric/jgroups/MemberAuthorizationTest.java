@@ -40,11 +40,11 @@ class MemberAuthorizationTest {
             await().during(Duration.ofSeconds(2))
                     .atMost(TestCluster.TIMEOUT)
                     .until(() -> a.log().status().connected().equals(Set.of("a")));
-            assertEquals(0, impostor.log().status().term(), "nothing was said to it either");
+            assertEquals(0, impostor.log().status().term(), "the impostor must not receive any Raft messages");
             cluster.stop("b");
             cluster.start("b", builder -> builder.tls(contextB));
             a.addVoter("b");
-            assertEquals("1", cluster.node("b").append("in its own name"));
+            assertEquals("1", cluster.node("b").append("with matching certificate"));
         }
     }
 
@@ -85,30 +85,30 @@ class MemberAuthorizationTest {
             }
             TestCluster.TestMember a = cluster.node("a");
             TestCluster.TestMember c = cluster.node("c");
-            assertEquals("1", c.append("while it is one of them"));
+            assertEquals("1", c.append("while allowed"));
             removed.add("c");
             ExecutionException thrown = assertThrows(
                     ExecutionException.class,
                     () -> c.log()
-                            .append("too late".getBytes(UTF_8), Duration.ofSeconds(1))
+                            .append("after denial".getBytes(UTF_8), Duration.ofSeconds(1))
                             .toCompletableFuture()
                             .get(10, TimeUnit.SECONDS));
             LogException failure = assertInstanceOf(LogException.class, thrown.getCause());
             assertSame(LogException.Outcome.UNKNOWN, failure.outcome());
-            assertEquals("2", a.append("its vote still counts"));
+            assertEquals("2", a.append("while still a voter"));
             a.log().removeVoter("c", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
             long startNanos = System.nanoTime();
             await().atMost(Duration.ofSeconds(5))
                     .until(() -> !a.log().status().connected().contains("c"));
-            System.out.println("figure: from the loss of the vote to the view without the removed member: "
+            System.out.println("figure: time from voter removal to disconnection: "
                     + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) + " ms");
-            assertEquals("3", a.append("without it"));
+            assertEquals("3", a.append("after removal"));
             await().during(Duration.ofSeconds(2))
                     .atMost(TestCluster.TIMEOUT)
                     .until(() -> !a.log().status().connected().contains("c")
                             && !cluster.node("b").log().status().connected().contains("c"));
             assertEquals(
-                    List.of("while it is one of them", "its vote still counts", "without it"),
+                    List.of("while allowed", "while still a voter", "after removal"),
                     a.replica().commands());
         }
     }

@@ -62,7 +62,7 @@ class QuorumLossTest {
             }
             CompletableFuture<Void> read = a.barrier(TIMEOUT).toCompletableFuture();
             CompletableFuture<byte[]> waiting = appendOnceLeaderless(a);
-            assertTrue(failure(read).isNoQuorum(), "a read is in nobody's doubt");
+            assertTrue(failure(read).isNoQuorum(), "a pending read must fail with a no-quorum error");
             assertTrue(failure(waiting).isNoQuorum());
             long rejectedMillis = millisSince(isolatedAt);
             long requestedAt = System.nanoTime();
@@ -76,13 +76,13 @@ class QuorumLossTest {
             long completedMillis = millisSince(isolatedAt);
             assertTrue(
                     rejectedMillis < TIMEOUT.toMillis(),
-                    "pending requests waited for their timeout: " + rejectedMillis + " ms");
+                    "pending requests were not rejected before their timeout: " + rejectedMillis + " ms");
             assertTrue(
                     responseMillis < TIMEOUT.toMillis() / 2,
-                    "a new request was not rejected at once: " + responseMillis + " ms");
+                    "a new request was not rejected immediately: " + responseMillis + " ms");
             assertTrue(
                     completedMillis < 2 * TIMEOUT.toMillis(),
-                    "requests outlived their timeout: " + completedMillis + " ms");
+                    "requests completed long after their timeout: " + completedMillis + " ms");
             b.resume();
             c.resume();
             await().atMost(Duration.ofSeconds(20)).until(() -> a.status().leader() != null);
@@ -90,7 +90,10 @@ class QuorumLossTest {
             List<String> commands = replica.commands();
             assertEquals("before", commands.get(0));
             assertEquals("after", commands.get(commands.size() - 1));
-            assertEquals(commands.size(), commands.stream().distinct().count(), "what was in doubt came once at most");
+            assertEquals(
+                    commands.size(),
+                    commands.stream().distinct().count(),
+                    "commands with an unknown outcome must be applied at most once");
             assertTrue(commands.stream().noneMatch(command -> command.equals("now") || command.equals("waiting")));
         }
     }

@@ -139,7 +139,7 @@ class RaftHandleTest {
         TestMember c = start(directory, "c");
         b.handle().addServer("c").get(10, TimeUnit.SECONDS);
         assertFalse(c.handle().isLeader());
-        assertEquals(21, c.increment("hits"), "a follower is as good");
+        assertEquals(21, c.increment("hits"), "a follower must accept writes too");
         assertEquals(21, c.counters().value("hits"));
         byte[] nullCommand = "?".getBytes(UTF_8);
         assertNull(b.handle().setAsync(nullCommand, 0, nullCommand.length).get(10, TimeUnit.SECONDS));
@@ -157,7 +157,7 @@ class RaftHandleTest {
         TestMember restarted = start(directory, "c");
         await().atMost(TestCluster.TIMEOUT).until(() -> restarted.counters().value("hits") == 3023);
         assertEquals(3024, restarted.increment("hits"));
-        assertEquals(1, restarted.counters().restoreCount(), "what it missed came as a snapshot");
+        assertEquals(1, restarted.counters().restoreCount(), "the restarted member must restore exactly one snapshot");
         assertEquals(3024, restarted.counters().value("hits"));
     }
 

@@ -41,6 +41,6 @@ public final class TestPorts {
                 throw new IllegalStateException(e);
             }
         }
-        throw new IllegalStateException("no free port in " + MAX_ATTEMPTS + " tries");
+        throw new IllegalStateException("no free port found after " + MAX_ATTEMPTS + " attempts");
     }
 }

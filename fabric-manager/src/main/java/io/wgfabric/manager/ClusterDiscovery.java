@@ -81,7 +81,7 @@ final class ClusterDiscovery {
             @Nullable NodeId predecessor) {
         @Override
         public String toString() {
-            return "Discovery.Answer";
+            return "DiscoveryResponse";
         }
     }
 
@@ -121,7 +121,7 @@ final class ClusterDiscovery {
                 body = in == null ? new byte[0] : in.readNBytes(RequestHandler.MAX_BODY_BYTES);
             }
         } catch (IOException e) {
-            throw new IOException(member + " does not answer: start it", e);
+            throw new IOException(member + " is not responding: check that it is running", e);
         } finally {
             connection.disconnect();
         }
@@ -129,11 +129,13 @@ final class ClusterDiscovery {
             if (status == 200) {
                 return unseal(request.nonce(), body, DiscoveryResponse.class);
             }
-            throw new IOException(member + " says: "
+            throw new IOException(member + " rejected the discovery request: "
                     + Json.mapper().readValue(body, Problem.class).detail());
         } catch (CryptoException | JacksonException e) {
             throw new IOException(
-                    member + " is no member: mount the manager's handler there at " + RequestHandler.API_PREFIX, e);
+                    member + " sent an invalid discovery response: check that it mounts the manager handler at "
+                            + RequestHandler.API_PREFIX,
+                    e);
         }
     }
 
@@ -145,7 +147,7 @@ final class ClusterDiscovery {
             tls.init(null, new TrustManager[] {new TrustAnyServerManager()}, null);
             connection.setSSLSocketFactory(tls.getSocketFactory());
         } catch (GeneralSecurityException e) {
-            throw new IOException("this Java has no TLS 1.3", e);
+            throw new IOException("this Java runtime does not support TLS 1.3", e);
         }
         connection.setHostnameVerifier((host, session) -> true);
         connection.setInstanceFollowRedirects(false);
@@ -174,7 +176,9 @@ final class ClusterDiscovery {
             request = unseal(REQUEST_PURPOSE, body, DiscoveryRequest.class);
         } catch (CryptoException | JacksonException e) {
             return CompletableFuture.completedFuture(Problem.of(
-                            403, Rejection.Reason.NOT_ALLOWED, "it has another secret; give all members the same one")
+                            403,
+                            Rejection.Reason.NOT_ALLOWED,
+                            "shared secret mismatch; configure the same secret on all members")
                     .toResponse());
         }
         return responder
@@ -197,12 +201,13 @@ final class ClusterDiscovery {
         if (context.fabric().log().status().connected().contains(existing.id().text())) {
             throw new RejectedException(new Rejection(
                     Rejection.Reason.NAME_TAKEN,
-                    "manager " + existing.name() + " runs already with this name or address"));
+                    "manager " + existing.name() + " is already running with this name or address"));
         }
         if (!existing.id().equals(request.replaces())) {
             return CompletableFuture.completedFuture(new DiscoveryResponse(null, null, existing.id()));
         }
-        Command removal = new Command.RemoveNode(existing.id(), "its folder is lost, and its successor joins");
+        Command removal =
+                new Command.RemoveNode(existing.id(), "replaced by a new manager after losing its data directory");
         return context.fabric()
                 .submit(ACTOR, new RequestId("succeeded:" + existing.id()), removal)
                 .thenApply(Outcome::orThrow)
@@ -227,7 +232,7 @@ final class ClusterDiscovery {
     private static final class TrustAnyServerManager implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-            throw new CertificateException("this trust is for a client's servers");
+            throw new CertificateException("this trust manager cannot verify client certificates");
         }
 
         @Override

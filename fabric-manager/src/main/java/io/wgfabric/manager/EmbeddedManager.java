@@ -87,7 +87,7 @@ public final class EmbeddedManager implements AutoCloseable {
     private final Thread thread = new Thread(this::run, "fabric-manager");
     private final CompletableFuture<EmbeddedFabric> ready = new CompletableFuture<>();
 
-    private volatile Status status = new Status(Phase.STARTING, "it looks at its folder");
+    private volatile Status status = new Status(Phase.STARTING, "checking the data directory");
     private volatile @Nullable RestService service;
     private volatile @Nullable EmbeddedFabric fabric;
 
@@ -155,7 +155,7 @@ public final class EmbeddedManager implements AutoCloseable {
         Status current = status;
         EmbeddedFabric currentFabric = fabric;
         if (currentFabric == null || current.phase() != Phase.READY) {
-            throw new UnavailableException("this manager does not serve: " + current.detail(), false, null);
+            throw new UnavailableException("manager is unavailable: " + current.detail(), false, null);
         }
         return currentFabric;
     }
@@ -166,7 +166,7 @@ public final class EmbeddedManager implements AutoCloseable {
         return current.phase() == Phase.READY
                         && currentService != null
                         && currentService.context().fabric().log().status().leader() == null
-                ? new Status(Phase.NO_LEADER, "it knows no leader; a majority of the members has to run")
+                ? new Status(Phase.NO_LEADER, "no leader elected; a majority of the members must be running")
                 : current;
     }
 
@@ -203,23 +203,20 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     private void run() {
-        String stopReason = "its thread has failed";
+        String stopReason = "manager thread failed";
         try (FabricServer server = openWithRetry()) {
             updateStatus(
                     Phase.READY,
-                    "it serves cluster "
+                    "serving cluster "
                             + server.fabric().view().cluster().orElseThrow().id());
             // Complete asynchronously, because the application's callbacks may block or close this manager.
             var unused = ready.completeAsync(() -> Objects.requireNonNull(fabric));
-            stopReason = server.awaitStop()
-                    ? "it was removed from the cluster"
-                    : "its replica has stopped: " + server.haltCause();
+            stopReason = server.awaitStop() ? "removed from the cluster" : "replica halted: " + server.haltCause();
         } catch (InterruptedException e) {
-            stopReason = "it was closed";
+            stopReason = "closed by the application";
         } finally {
             updateStatus(Phase.STOPPED, stopReason);
-            ready.completeExceptionally(
-                    new UnavailableException("this manager does not serve: " + stopReason, false, null));
+            ready.completeExceptionally(new UnavailableException("manager is unavailable: " + stopReason, false, null));
         }
     }
 
@@ -267,7 +264,7 @@ public final class EmbeddedManager implements AutoCloseable {
                 return FabricServer.join(dataDirectory, settings, response.token(), List.of(otherMember), environment);
             }
             if (!memberAddresses().equals(response.members())) {
-                problems.add(otherMember + " has another list of members: give all the same one");
+                problems.add(otherMember + " has a different member list: configure the same list on all members");
             }
         }
         if (problems.isEmpty() && self.equals(members.get(0))) {
@@ -276,9 +273,9 @@ public final class EmbeddedManager implements AutoCloseable {
         }
         throw new IOException(
                 problems.isEmpty()
-                        ? "waiting for " + members.get(0) + " to found the cluster"
-                        : "waiting for a member that has a cluster, or for all to say that they have none; "
-                                + String.join("; ", problems));
+                        ? "waiting for " + members.get(0) + " to bootstrap the cluster"
+                        : "waiting for a member with an existing cluster, or for"
+                                + " all members to report that they have none; " + String.join("; ", problems));
     }
 
     private void setUninitialized(boolean value) {
@@ -296,7 +293,7 @@ public final class EmbeddedManager implements AutoCloseable {
             status = newStatus;
             LOGGER.log(
                     phase == Phase.STOPPED && !closed ? Level.ERROR : Level.INFO,
-                    "manager {0}: {1}",
+                    "Manager {0}: {1}",
                     settings.name(),
                     detail);
         }
@@ -357,11 +354,11 @@ public final class EmbeddedManager implements AutoCloseable {
             this.secret = secret;
             if (this.members.isEmpty() || this.members.size() > Limits.MAX_MANAGERS) {
                 throw new IllegalArgumentException(
-                        "a cluster has 1 to " + Limits.MAX_MANAGERS + " members; name all of them");
+                        "the member list must have 1 to " + Limits.MAX_MANAGERS + " entries");
             }
             if (secret.length() < MIN_SECRET_LENGTH) {
-                throw new IllegalArgumentException("the secret has at least " + MIN_SECRET_LENGTH
-                        + " characters; make one with: openssl rand -hex 32");
+                throw new IllegalArgumentException("the secret must be at least " + MIN_SECRET_LENGTH
+                        + " characters long; generate one with 'openssl rand -hex 32'");
             }
         }
 
@@ -434,7 +431,7 @@ public final class EmbeddedManager implements AutoCloseable {
                     .toList();
             if (matches.size() != 1) {
                 throw new IllegalArgumentException(
-                        "it is not clear which of " + members + " this process is; name it with self(…)");
+                        "cannot determine which of " + members + " is the local member; specify it with self(…)");
             }
             EmbeddedManager manager = new EmbeddedManager(this, matches.get(0));
             manager.thread.setDaemon(true);

@@ -110,7 +110,7 @@ class EmbeddedManagerTest {
     void keepsOneClusterAcrossStartOrderRestartAndDiskLoss() throws IOException {
         EmbeddedManager third = start(3);
         EmbeddedManager first = start(1);
-        awaitStartingDetail(first, "none; " + network + "2:7443 does not answer");
+        awaitStartingDetail(first, "none; " + network + "2:7443 is not responding");
         EmbeddedManager second = start(2);
         ClusterId cluster = clusterOf(first);
         assertEquals(List.of(cluster, cluster), List.of(clusterOf(second), clusterOf(third)));
@@ -126,7 +126,7 @@ class EmbeddedManagerTest {
         awaitStartingDetail(third, "waiting for a majority");
         // The member that bootstrapped the cluster has lost its disk and must not bootstrap a second one.
         first = start(member(1, "new-disk", allMembers, SECRET));
-        awaitStartingDetail(first, "does not answer");
+        awaitStartingDetail(first, "is not responding");
         second = start(2);
         assertEquals(
                 List.of(cluster, cluster, cluster), List.of(clusterOf(first), clusterOf(second), clusterOf(third)));
@@ -145,13 +145,13 @@ class EmbeddedManagerTest {
         EmbeddedManager first = start(1);
         start(member(2, "disk", allMembers, "another secret".repeat(3)));
         start(member(3, "disk", List.of(network + 1, network + 3), SECRET));
-        awaitStartingDetail(first, "2:7443 says: it has another secret");
-        awaitStartingDetail(first, "3:7443 has another list of members");
+        awaitStartingDetail(first, "2:7443 rejected the discovery request: shared secret mismatch");
+        awaitStartingDetail(first, "3:7443 has a different member list");
         stop(first);
         assertInstanceOf(
                 UnavailableException.class,
                 assertThrows(CompletionException.class, first.ready()::join).getCause());
-        assertFalse(Files.exists(directory.resolve("disk1")), "nothing is left behind");
+        assertFalse(Files.exists(directory.resolve("disk1")), "the data directory should be removed");
     }
 
     @Test

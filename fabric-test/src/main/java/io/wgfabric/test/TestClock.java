@@ -32,7 +32,7 @@ public final class TestClock implements InstantSource {
      */
     public synchronized void advance(Duration duration) {
         if (duration.isNegative()) {
-            throw new IllegalArgumentException("time goes forwards");
+            throw new IllegalArgumentException("duration must not be negative");
         }
         now = now.plus(duration);
     }

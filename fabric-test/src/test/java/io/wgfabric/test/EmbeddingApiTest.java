@@ -189,7 +189,7 @@ class EmbeddingApiTest {
         TokenIssuer.IssuedToken unpaid = issueToken("unpaid");
         String paid = issueToken("paid").text();
         fabric.setAuthorizer(attempt -> attempt.action().equals("remove-node")
-                ? CompletableFuture.failedFuture(new IOException("the database is gone"))
+                ? CompletableFuture.failedFuture(new IOException("database is unavailable"))
                 : CompletableFuture.completedFuture(!attempt.tags().contains("tenant:unpaid")));
 
         assertEquals(Rejection.Reason.NOT_ALLOWED, rejectionReason(new TestPeer("box-1"), fabric, unpaid.text()));

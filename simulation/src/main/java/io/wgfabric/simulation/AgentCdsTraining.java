@@ -62,7 +62,8 @@ final class AgentCdsTraining {
             // Joining a second peer sends a netmap update to the first.
             var unused = join(directory.resolve("p2"), token);
             if (!backend.configured.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                throw new IOException("the agent " + agent.identity().name() + " heard of no other");
+                throw new IOException(
+                        "agent " + agent.identity().name() + " timed out waiting for a netmap with the second peer");
             }
         }
         exerciseSystemApis();

@@ -116,7 +116,7 @@ public final class CdsTraining {
         agent.environment().put(AgentCdsTraining.TOKEN_VARIABLE, token);
         int status = agent.start().waitFor();
         if (status != 0) {
-            throw new IOException("the agent's rehearsal ended with status " + status);
+            throw new IOException("agent CDS training exited with status " + status);
         }
     }
 
@@ -186,7 +186,7 @@ public final class CdsTraining {
             Class<?> unused = Class.forName(name, false, CdsTraining.class.getClassLoader());
         } catch (ClassNotFoundException | LinkageError e) {
             // The class depends on a missing optional library, so it is not loaded at run time either.
-            System.err.println("not archived: " + name);
+            System.err.println("Not archiving class that cannot be loaded: " + name);
         }
     }
 }

@@ -113,7 +113,7 @@ public final class DnsServer implements AutoCloseable {
             try {
                 action.run();
             } catch (IOException | RuntimeException e) {
-                LOGGER.log(Level.DEBUG, "a question for a name is not answered: {0}", e.toString());
+                LOGGER.log(Level.DEBUG, "Failed to handle a DNS query: {0}", e.toString());
                 // Avoid spinning on a persistent error such as file descriptor exhaustion.
                 LockSupport.parkNanos(1_000_000);
             }
@@ -161,7 +161,7 @@ public final class DnsServer implements AutoCloseable {
                 udpSocket.send(new DatagramPacket(response, response.length, query.getSocketAddress()));
             }
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "an answer for a name is not sent: {0}", e.getMessage());
+            LOGGER.log(Level.DEBUG, "Failed to send a DNS response: {0}", e.getMessage());
         }
     }
 
@@ -196,7 +196,7 @@ public final class DnsServer implements AutoCloseable {
                                 .array());
             }
         } catch (IOException | CompletionException e) {
-            LOGGER.log(Level.TRACE, "a connection for names has ended: {0}", e.getMessage());
+            LOGGER.log(Level.TRACE, "DNS connection closed: {0}", e.getMessage());
         } finally {
             connections.release();
         }
@@ -221,7 +221,7 @@ public final class DnsServer implements AutoCloseable {
         try {
             tcpSocket.close();
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "a socket: {0}", e.getMessage());
+            LOGGER.log(Level.DEBUG, "Failed to close the DNS socket: {0}", e.getMessage());
         }
     }
 }

@@ -146,7 +146,7 @@ public final class StunCodec {
 
     private static ByteBuffer startMessage(int type, Bytes transaction) {
         if (transaction.length() != TRANSACTION_BYTES) {
-            throw new IllegalArgumentException("a transaction has " + TRANSACTION_BYTES + " bytes");
+            throw new IllegalArgumentException("transaction ID must be " + TRANSACTION_BYTES + " bytes long");
         }
         return ByteBuffer.allocate(MAX_BYTES)
                 .putShort((short) type)

@@ -58,7 +58,7 @@ public final class PathSignaler implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "nothing is heard at {0}: {1}", localAddress, e.getMessage());
+            LOGGER.log(Level.DEBUG, "Cannot receive path signals on {0}: {1}", localAddress, e.getMessage());
             close();
         }
         return senders;
@@ -83,7 +83,7 @@ public final class PathSignaler implements AutoCloseable {
             try {
                 socket.send(ByteBuffer.wrap(new byte[] {signal}), new InetSocketAddress(node.toInetAddress(), PORT));
             } catch (IOException e) {
-                LOGGER.log(Level.DEBUG, "node {0} is not told: {1}", node, e.getMessage());
+                LOGGER.log(Level.DEBUG, "Cannot send a path signal to {0}: {1}", node, e.getMessage());
             }
         }
     }
@@ -112,7 +112,7 @@ public final class PathSignaler implements AutoCloseable {
             try {
                 socket.close();
             } catch (IOException e) {
-                LOGGER.log(Level.DEBUG, "a socket: {0}", e.getMessage());
+                LOGGER.log(Level.DEBUG, "Failed to close the path signal socket: {0}", e.getMessage());
             }
         }
     }

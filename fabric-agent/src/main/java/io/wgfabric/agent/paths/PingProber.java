@@ -154,7 +154,7 @@ public final class PingProber implements AutoCloseable {
     private static Duration ping(InetAddress address, Duration timeout) throws IOException {
         long start = System.nanoTime();
         if (!address.isReachable((int) timeout.toMillis())) {
-            throw new IOException("no answer");
+            throw new IOException("ping timed out");
         }
         return Duration.ofNanos(System.nanoTime() - start);
     }

@@ -168,8 +168,8 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     private void requireOwned(String name, WireGuardState state) {
         PublicKey key = state.publicKey();
         if (key != null && !ownKeys.contains(key)) {
-            throw new NetworkConfigException("interface " + name + " belongs to someone else (its public key is " + key
-                    + "): remove it, or give this node another interface name");
+            throw new NetworkConfigException("interface " + name + " does not belong to this node (its public key is "
+                    + key + "): delete it, or use a different interface name for this node");
         }
     }
 
@@ -322,7 +322,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
             if (!result.isSuccess() && result.stderr().contains("Address already in use")) {
                 throw portInUse(name, readState(name).listenPort());
             }
-            Iproute2Client.checkSuccess(result, "cannot bring interface " + name + " up");
+            Iproute2Client.checkSuccess(result, "cannot bring up interface " + name);
             awaitUp(name);
         }
 
@@ -347,7 +347,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
 
         private NetworkConfigException portInUse(String name, int port) {
             return new NetworkConfigException("interface " + name + " cannot listen on UDP port " + port
-                    + ": it is in use; stop the other program or give this node another port");
+                    + ": port is in use; stop the program that uses it, or choose a different port for this node");
         }
 
         /**

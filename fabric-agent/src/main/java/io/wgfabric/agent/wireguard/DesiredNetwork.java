@@ -38,14 +38,16 @@ public record DesiredNetwork(
         pools = List.copyOf(pools);
         peers = List.copyOf(peers);
         if (mtu < MIN_MTU || mtu > MAX_MTU) {
-            throw new IllegalArgumentException("an MTU lies between 1280 and 65535 bytes, not " + mtu);
+            throw new IllegalArgumentException("MTU must be between 1280 and 65535 bytes, got " + mtu);
         }
         long v4 = addresses.stream().filter(Address::isV4).count();
         if (v4 > 1 || addresses.size() - v4 > 1) {
-            throw new IllegalArgumentException("a node has at most one IPv4 and one IPv6 address: " + addresses);
+            throw new IllegalArgumentException(
+                    "a node must have at most one IPv4 and one IPv6 address, got " + addresses);
         }
         if (spare != null && spare.listenPort() == main.listenPort()) {
-            throw new IllegalArgumentException("both planes cannot listen on port " + main.listenPort());
+            throw new IllegalArgumentException(
+                    "the main and spare interfaces cannot both listen on port " + main.listenPort());
         }
         requireDisjoint(peers, spare != null);
     }
@@ -63,11 +65,11 @@ public record DesiredNetwork(
             }
             if (!unique) {
                 throw new IllegalArgumentException(
-                        "node " + peer.nodeId() + " shares its id, a key or an address with another node");
+                        "node " + peer.nodeId() + " has the same ID, key or address as another node");
             }
             if (peer.slot() == ActualNetwork.SPARE && !hasSpare) {
                 throw new IllegalArgumentException(
-                        "the pair with node " + peer.nodeId() + " shall be on plane 1, which this node has not");
+                        "peer " + peer.nodeId() + " is assigned to the spare interface, but this node has none");
             }
         }
     }

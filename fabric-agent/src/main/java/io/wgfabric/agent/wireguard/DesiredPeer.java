@@ -45,13 +45,14 @@ public record DesiredPeer(
     public DesiredPeer {
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
         if (slot != ActualNetwork.MAIN && slot != ActualNetwork.SPARE) {
-            throw new IllegalArgumentException("a node has the planes 0 and 1, not " + slot);
+            throw new IllegalArgumentException("interface slot must be 0 or 1, got " + slot);
         }
         if (slot == ActualNetwork.SPARE && spareKey == null) {
-            throw new IllegalArgumentException("node " + nodeId + " has no key for plane 1");
+            throw new IllegalArgumentException("node " + nodeId + " has no key for the spare interface");
         }
         if (keepaliveSeconds < 0 || keepaliveSeconds > 65_535) {
-            throw new IllegalArgumentException("a keepalive is 0 to 65535 seconds, not " + keepaliveSeconds);
+            throw new IllegalArgumentException(
+                    "keepalive must be between 0 and 65535 seconds, got " + keepaliveSeconds);
         }
     }
 

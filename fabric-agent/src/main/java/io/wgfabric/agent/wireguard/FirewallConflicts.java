@@ -23,15 +23,15 @@ public final class FirewallConflicts {
 
     /** The netfilter hook at which a chain drops overlay packets. */
     public enum Hook {
-        INPUT("INPUT", "lets in from other nodes only what its rules name"),
-        FORWARD("FORWARD", "forwards nothing, so nobody reaches another node or network through it");
+        INPUT("INPUT", "blocks inbound overlay traffic that its rules do not explicitly allow"),
+        FORWARD("FORWARD", "blocks forwarding, so no node or subnet is reachable through this host");
 
         private final String chain;
         private final String summaryPrefix;
 
         Hook(String chain, String effect) {
             this.chain = chain;
-            this.summaryPrefix = "this host's firewall " + effect + " (policy drop of the chain ";
+            this.summaryPrefix = "the host firewall " + effect + " (drop policy in chain ";
         }
 
         /** Returns whether an iptables rule accepts all packets that arrive on the named interface. */
@@ -60,7 +60,7 @@ public final class FirewallConflicts {
      */
     public record Conflict(Hook hook, String summary, String fixCommand) {
         public String text() {
-            return summary + "; this opens it: " + fixCommand;
+            return summary + "; to allow it, run: " + fixCommand;
         }
     }
 
@@ -129,7 +129,7 @@ public final class FirewallConflicts {
         private Conflict toConflict(Set<String> interfaces) {
             return new Conflict(
                     hook,
-                    hook.summaryPrefix + chain + " in the table " + table + ")",
+                    hook.summaryPrefix + chain + " of table " + table + ")",
                     String.join(" ", command("insert rule")) + " iifname { "
                             + String.join(", ", new TreeSet<>(interfaces)) + " } accept");
         }

@@ -91,7 +91,7 @@ public final class FirewallExceptions {
                 try {
                     apply(program, requirements);
                 } catch (NetworkConfigException e) {
-                    LOGGER.log(Level.DEBUG, "the rules of {0} are not known: {1}", program, e.getMessage());
+                    LOGGER.log(Level.DEBUG, "Cannot read or update the {0} rules: {1}", program, e.getMessage());
                 }
             }
         }

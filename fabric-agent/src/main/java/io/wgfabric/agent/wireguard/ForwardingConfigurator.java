@@ -117,7 +117,7 @@ public final class ForwardingConfigurator {
                 cleanedUp = true;
             }
         } catch (IOException | NetworkConfigException e) {
-            warnOnce("this node cannot forward between others: " + e.getMessage());
+            warnOnce("Cannot configure IP forwarding on this node: " + e.getMessage());
         }
     }
 
@@ -176,8 +176,9 @@ public final class ForwardingConfigurator {
 
     private boolean installRules(String rules) {
         if (!NftablesFirewall.isInstalled()) {
-            warnOnce("without nft (package nftables) this node forwards to all that its routes know, IPv6 not at all"
-                    + " where the kernel is older than 6.17, and nothing to networks behind it");
+            warnOnce("Cannot restrict forwarding because nft is not installed (package nftables):"
+                    + " relayed traffic is not filtered, IPv6 is not forwarded before Linux"
+                    + " 6.17, and this node's subnet routes are disabled");
         }
         return firewall.apply(TABLE, rules).isEmpty();
     }

@@ -10,7 +10,7 @@ public record InterfaceKey(PrivateKey privateKey, int listenPort, boolean force)
 
     public InterfaceKey {
         if (listenPort < 1 || listenPort > 65_535) {
-            throw new IllegalArgumentException("a listen port lies between 1 and 65535, not " + listenPort);
+            throw new IllegalArgumentException("listen port must be between 1 and 65535, got " + listenPort);
         }
     }
 

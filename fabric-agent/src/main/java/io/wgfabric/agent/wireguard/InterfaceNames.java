@@ -29,8 +29,8 @@ record InterfaceNames(String main, String spare) {
         }
         for (String name : new String[] {main, spare}) {
             if (!VALID_NAME.matcher(name).matches()) {
-                throw new IllegalArgumentException("'" + name
-                        + "' is no name for an interface: 1 to 15 characters of letters, digits and _ = + . -");
+                throw new IllegalArgumentException(
+                        "invalid interface name '" + name + "': must be 1 to 15 letters, digits or _ = + . -");
             }
         }
         return new InterfaceNames(main, spare);

@@ -58,7 +58,7 @@ final class Iproute2Client {
         byte[] input = batch.toString().getBytes(StandardCharsets.US_ASCII);
         ProcessRunner.Result result = runner.run(List.of("ip", "-force", "-batch", "-"), input);
         if (!result.isSuccess() && !result.stderr().lines().allMatch(Iproute2Client::isMissingDeviceError)) {
-            checkSuccess(result, "cannot look at the interfaces " + String.join(" and ", names));
+            checkSuccess(result, "cannot read the state of interface " + String.join(" and ", names));
         }
         return parse(result.text());
     }
@@ -85,7 +85,7 @@ final class Iproute2Client {
                 snapshots.put(header.group(1), current);
             } else if (current == null) {
                 throw new NetworkConfigException(
-                        "'ip addr show' wrote what is not understood; iproute2 4.0 or newer is needed");
+                        "cannot parse the output of 'ip addr show'; iproute2 4.0 or newer is required");
             } else if (overlay.matches()) {
                 current.link().addresses().add(Address.parse(overlay.group(1)));
             } else if (!line.startsWith(" ")) {
@@ -131,7 +131,7 @@ final class Iproute2Client {
     void delete(String name) {
         ProcessRunner.Result result = runner.run("ip", "link", "del", "dev", name);
         if (!isMissing(result)) {
-            checkSuccess(result, "cannot remove interface " + name);
+            checkSuccess(result, "cannot delete interface " + name);
         }
     }
 
@@ -166,10 +166,10 @@ final class Iproute2Client {
     void addAddress(String name, Address address) {
         ProcessRunner.Result result = runBatch(addAddressCommand(name, address));
         if (!address.isV4() && !result.isSuccess() && result.stderr().contains("Permission denied")) {
-            throw new NetworkConfigException("cannot set address " + address + " on " + name
-                    + ": IPv6 is switched off; set net.ipv6.conf.default.disable_ipv6=0");
+            throw new NetworkConfigException("cannot add address " + address + " to " + name
+                    + ": IPv6 is disabled; set net.ipv6.conf.default.disable_ipv6=0");
         }
-        checkSuccess(result, "cannot set address " + address + " on " + name);
+        checkSuccess(result, "cannot add address " + address + " to " + name);
     }
 
     void removeAddress(String name, Address address) {
@@ -197,7 +197,7 @@ final class Iproute2Client {
         List<String> modes = result.text().lines().map(String::strip).toList();
         if (modes.contains("1") && !modes.contains("2")) {
             throw new NetworkConfigException("the reverse path filter of " + name
-                    + " is strict and /proc/sys cannot be written: set net.ipv4.conf.all.rp_filter=2 on this host");
+                    + " is strict and /proc/sys is not writable: set net.ipv4.conf.all.rp_filter=2 on this host");
         }
     }
 
@@ -271,7 +271,7 @@ final class Iproute2Client {
     static void checkSuccess(ProcessRunner.Result result, String message) {
         if (!result.isSuccess()) {
             String hint = result.stderr().contains("Operation not permitted")
-                    ? "; run as root or give the process CAP_NET_ADMIN"
+                    ? "; run as root or grant the process CAP_NET_ADMIN"
                     : "";
             throw new NetworkConfigException(message + ": " + result.errorMessage() + hint);
         }

@@ -28,13 +28,13 @@ public final class KernelWireGuardBackend extends AbstractWireGuardBackend {
     @Override
     WireGuardState readState(String name, @Nullable Set<PublicKey> peerFilter) {
         ProcessRunner.Result result = runner.run("wg", "show", name, "dump");
-        Iproute2Client.checkSuccess(result, "interface " + name + " is no WireGuard interface");
+        Iproute2Client.checkSuccess(result, "interface " + name + " is not a WireGuard interface");
         return WgToolCodec.parse(result.stdout(), peerFilter);
     }
 
     @Override
     void create(String name) {
-        Iproute2Client.checkSuccess(iproute.addWireGuard(name), "cannot make interface " + name);
+        Iproute2Client.checkSuccess(iproute.addWireGuard(name), "cannot create interface " + name);
     }
 
     @Override
@@ -67,7 +67,7 @@ public final class KernelWireGuardBackend extends AbstractWireGuardBackend {
         byte[] config = WgToolCodec.encodeReset(change);
         try {
             Iproute2Client.checkSuccess(
-                    runner.run(List.of("wg", "setconf", name, STDIN), config), "cannot set the key of " + name);
+                    runner.run(List.of("wg", "setconf", name, STDIN), config), "cannot set the private key of " + name);
         } finally {
             Arrays.fill(config, (byte) 0);
         }
@@ -110,7 +110,7 @@ public final class KernelWireGuardBackend extends AbstractWireGuardBackend {
             }
             if (!pendingArgs.isEmpty()) {
                 pendingArgs.addAll(0, List.of("wg", "set", name));
-                Iproute2Client.checkSuccess(runner.run(pendingArgs, new byte[0]), "cannot change peers of " + name);
+                Iproute2Client.checkSuccess(runner.run(pendingArgs, new byte[0]), "cannot update the peers of " + name);
                 pendingArgs.clear();
             }
         }
@@ -168,7 +168,7 @@ public final class KernelWireGuardBackend extends AbstractWireGuardBackend {
             run(
                     List.of("wg", "set", name, "peer", change.key().toString(), "preshared-key", STDIN),
                     change.presharedKey().secretBase64(),
-                    "cannot change a pre-shared key of " + name);
+                    "cannot set a peer's PSK on " + name);
         }
 
         @Override

@@ -74,7 +74,7 @@ final class MonitorProcess {
             reader.setDaemon(true);
             reader.start();
         } catch (NetworkConfigException e) {
-            LOGGER.log(Level.DEBUG, "nothing is heard of ''{0}'': {1}", command, e.getMessage());
+            LOGGER.log(Level.DEBUG, "Cannot start monitor ''{0}'': {1}", command, e.getMessage());
         }
     }
 
@@ -87,7 +87,7 @@ final class MonitorProcess {
                 line = lines.readLine();
             }
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "nothing is heard of ''{0}'' any more: {1}", command, e.getMessage());
+            LOGGER.log(Level.DEBUG, "Cannot read events from monitor ''{0}'': {1}", command, e.getMessage());
         }
         shell.destroy();
     }

@@ -98,7 +98,7 @@ public final class NftablesFirewall {
      */
     String applyUnmonitored(String table, String rules) {
         if (!isInstalled()) {
-            return "nft is missing (package nftables)";
+            return "nft is not installed (package nftables)";
         }
         TableState last = tables.get(table);
         long currentCount = changeCount.get();
@@ -111,7 +111,7 @@ public final class NftablesFirewall {
             }
             present = read(table).contains(marker);
             if (last.error().isEmpty() && !present) {
-                LOGGER.log(Level.WARNING, "somebody took the fabric''s rules out of the firewall; they are back");
+                LOGGER.log(Level.WARNING, "Another program removed the agent's nftables rules; restoring them");
             }
         }
         String error = present ? "" : load(table, rules.replaceFirst(" drop\n", " drop comment \"" + marker + "\"\n"));
@@ -126,7 +126,7 @@ public final class NftablesFirewall {
         ProcessRunner.Result result = runner.run(List.of(NFT, "-f", "-"), script.getBytes(StandardCharsets.US_ASCII));
         String error = result.isSuccess()
                 ? ""
-                : "nft does not take the fabric's rules: "
+                : "nft failed to load the firewall rules: "
                         + result.stderr().lines().findFirst().orElse(result.errorMessage());
         if (!result.isSuccess() && loggedErrors.add(error)) {
             LOGGER.log(Level.WARNING, error);

@@ -67,7 +67,7 @@ final class NftablesFlushGuard {
             stdin.write((line + "\n").getBytes(StandardCharsets.US_ASCII));
             stdin.flush();
         } catch (IOException | NetworkConfigException e) {
-            LOGGER.log(Level.DEBUG, "no table is held: {0}", e.getMessage());
+            LOGGER.log(Level.DEBUG, "Cannot create process-owned copies of the nftables tables: {0}", e.getMessage());
             stop();
         }
     }

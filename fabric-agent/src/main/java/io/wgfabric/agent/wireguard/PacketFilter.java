@@ -66,7 +66,9 @@ public final class PacketFilter {
     @SuppressWarnings("ReferenceEquality")
     public String apply(@Nullable Config config) {
         if (!hasInterfaces) {
-            return config == null ? "" : "an application has its own tunnel here, and keeps its own rules";
+            return config == null
+                    ? ""
+                    : "the embedding application provides its own WireGuard backend and does its own filtering";
         }
         if (config == null) {
             if (!removed) {

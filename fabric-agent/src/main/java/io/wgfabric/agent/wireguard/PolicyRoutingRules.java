@@ -211,9 +211,9 @@ final class PolicyRoutingRules {
                 ProcessRunner.Result result = run(v4, changes);
                 // Another process of this node may have made the same changes concurrently.
                 if (!diff(config, v4, show(v4), ownChanges, interfaces).isEmpty()) {
-                    Iproute2Client.checkSuccess(result, "cannot change the rules of policy routing");
-                    throw new NetworkConfigException("the kernel does not keep the rules of policy routing as they were"
-                            + " given: Linux 4.17 or newer is needed");
+                    Iproute2Client.checkSuccess(result, "cannot update the policy routing rules");
+                    throw new NetworkConfigException("the kernel did not install the policy routing rules"
+                            + " as requested: Linux 4.17 or newer is required");
                 }
             }
             activated |= changes.stream()
@@ -227,7 +227,7 @@ final class PolicyRoutingRules {
                 List.of("rule show", "route show table " + OVERLAY_TABLE, "route show table " + EXIT_TABLE);
         ProcessRunner.Result result = run(v4, queries);
         if (!result.text().contains("lookup")) {
-            Iproute2Client.checkSuccess(result, "cannot look at the rules of policy routing");
+            Iproute2Client.checkSuccess(result, "cannot list the policy routing rules");
         }
         return RoutingState.parse(result.text(), v4);
     }

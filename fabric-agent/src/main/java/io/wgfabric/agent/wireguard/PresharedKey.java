@@ -28,7 +28,7 @@ public final class PresharedKey {
      */
     public static PresharedKey of(byte[] bytes) {
         if (bytes.length != BYTES) {
-            throw new IllegalArgumentException("a pre-shared key has 32 bytes, not " + bytes.length);
+            throw new IllegalArgumentException("pre-shared key must be 32 bytes, got " + bytes.length);
         }
         return new PresharedKey(bytes.clone());
     }

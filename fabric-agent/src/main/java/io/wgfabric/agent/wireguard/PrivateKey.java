@@ -40,7 +40,7 @@ public final class PrivateKey {
      */
     public static PrivateKey of(byte[] bytes) {
         if (bytes.length != BYTES) {
-            throw new IllegalArgumentException("a private key has 32 bytes, not " + bytes.length);
+            throw new IllegalArgumentException("private key must be 32 bytes, got " + bytes.length);
         }
         return new PrivateKey(clamp(bytes.clone()));
     }
@@ -68,7 +68,7 @@ public final class PrivateKey {
     public byte[] secretBytes() {
         byte[] copy = bytes.clone();
         if (wiped) {
-            throw new IllegalStateException("this private key was wiped");
+            throw new IllegalStateException("private key has been wiped");
         }
         return copy;
     }

@@ -131,8 +131,8 @@ final class ProcessRunner {
         try {
             writeInput(process, input);
             if (!process.waitFor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS) || watchdog.isDone()) {
-                throw new NetworkConfigException("'" + String.join(" ", command) + "' did not end in "
-                        + TIMEOUT.toSeconds() + " s: the system is overloaded or hangs");
+                throw new NetworkConfigException("'" + String.join(" ", command) + "' timed out after "
+                        + TIMEOUT.toSeconds() + " s: the system is overloaded or unresponsive");
             }
             return new Result(
                     process.exitValue(),
@@ -140,7 +140,7 @@ final class ProcessRunner {
                     new String(stderr.awaitOutput(command), StandardCharsets.UTF_8));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new NetworkConfigException("interrupted in '" + String.join(" ", command) + "'", e);
+            throw new NetworkConfigException("interrupted while running '" + String.join(" ", command) + "'", e);
         } finally {
             watchdog.cancel(false);
             process.destroyForcibly();
@@ -228,7 +228,8 @@ final class ProcessRunner {
             join(GRACE_MILLIS);
             byte[] bytes = buffer.drain();
             if (bytes == null) {
-                throw new NetworkConfigException("'" + String.join(" ", command) + "' writes more than is sensible");
+                throw new NetworkConfigException(
+                        "output of '" + String.join(" ", command) + "' exceeds the size limit");
             }
             return bytes;
         }

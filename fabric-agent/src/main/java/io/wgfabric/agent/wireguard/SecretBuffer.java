@@ -73,7 +73,7 @@ final class SecretBuffer {
     byte[] drainOrThrow() {
         byte[] content = drain();
         if (content == null) {
-            throw new IllegalStateException("longer than " + maxBytes + " bytes");
+            throw new IllegalStateException("buffer content exceeds " + maxBytes + " bytes");
         }
         return content;
     }

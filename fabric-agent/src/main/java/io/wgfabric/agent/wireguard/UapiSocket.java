@@ -69,11 +69,11 @@ final class UapiSocket {
             key.interestOps(SelectionKey.OP_READ);
             receive(channel, selector, deadline, response);
         } catch (IOException e) {
-            throw new NetworkConfigException("no answer from " + path + ": " + e.getMessage(), e);
+            throw new NetworkConfigException("request to " + path + " failed: " + e.getMessage(), e);
         }
         byte[] bytes = response.drain();
         if (bytes == null) {
-            throw new NetworkConfigException("the answer from " + path + " is larger than is sensible");
+            throw new NetworkConfigException("response from " + path + " exceeds the size limit");
         }
         return bytes;
     }
@@ -95,8 +95,8 @@ final class UapiSocket {
     private void await(Selector selector, long deadline) throws IOException {
         long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
         if (remainingMillis <= 0) {
-            throw new NetworkConfigException(
-                    "no answer from " + path + " in " + timeout.toMillis() + " ms: its process is overloaded or hangs");
+            throw new NetworkConfigException("no response from " + path + " in " + timeout.toMillis()
+                    + " ms: the WireGuard process is overloaded or unresponsive");
         }
         selector.select(remainingMillis);
         selector.selectedKeys().clear();

@@ -79,8 +79,8 @@ public final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     WireGuardState readState(String name, @Nullable Set<PublicKey> peerFilter) {
         byte[] response = fetchConfig(name);
         if (UapiCodec.errno(response) != 0) {
-            throw new NetworkConfigException("the WireGuard process of " + name
-                    + " does not tell its configuration (errno " + UapiCodec.errno(response) + ")");
+            throw new NetworkConfigException("cannot read the configuration of " + name
+                    + " from its WireGuard process (errno " + UapiCodec.errno(response) + ")");
         }
         return UapiCodec.parse(
                 peerFilter == null ? response : UapiCodec.filterPeers(response, peerFilter),
@@ -104,8 +104,8 @@ public final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
                 throw e;
             }
             throw new NetworkConfigException(
-                    "interface " + name + " exists but no WireGuard process serves it at " + socketPath(name)
-                            + ": remove it, or give this node another interface name",
+                    "interface " + name + " exists but no WireGuard process is listening at " + socketPath(name)
+                            + ": delete the interface, or use a different interface name for this node",
                     e);
         }
     }
@@ -116,8 +116,8 @@ public final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
      */
     private static void requireSocketUnused(String name) {
         if (!pollUntil(EXIT_TIMEOUT, () -> !socket(name).isListening())) {
-            throw new NetworkConfigException("another process serves " + socketPath(name)
-                    + ", perhaps for another network namespace: give this node another interface name");
+            throw new NetworkConfigException("another process is listening at " + socketPath(name)
+                    + ", possibly in another network namespace: use a different interface name for this node");
         }
     }
 
@@ -133,7 +133,7 @@ public final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         ProcessRunner.Result result = runner.run(startCommand(name), new byte[0]);
         if (!result.isSuccess()) {
             throw new NetworkConfigException(
-                    implementation + " cannot make interface " + name + ": " + result.errorMessage());
+                    implementation + " failed to create interface " + name + ": " + result.errorMessage());
         }
         try {
             Files.writeString(versionFile(name), version(runner, implementation));
@@ -159,14 +159,14 @@ public final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
         while (!pollUntil(INTERFACE_CHECK_INTERVAL, () -> isReady(name))) {
             if (iproute.find(name) == null) {
-                throw new NetworkConfigException(implementation + " ended as soon as it was started for " + name
-                        + ": perhaps its user has no inotify instance left, of which each needs one; see sysctl"
-                        + " fs.inotify.max_user_instances");
+                throw new NetworkConfigException(implementation + " exited immediately after starting for interface "
+                        + name + ": it needs an inotify instance, and its user may have none"
+                        + " left; check sysctl fs.inotify.max_user_instances");
             }
             if (System.nanoTime() > deadline) {
                 iproute.delete(name);
-                throw new NetworkConfigException(
-                        implementation + " was started for " + name + " but does not answer at " + socketPath(name));
+                throw new NetworkConfigException(implementation + " started for interface " + name
+                        + " but does not respond at " + socketPath(name));
             }
         }
     }
@@ -221,7 +221,8 @@ public final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     @Override
     void awaitUp(String name) {
         if (!pollUntil(START_TIMEOUT, () -> readState(name).listenPort() != 0)) {
-            throw new NetworkConfigException("the WireGuard process of " + name + " opens no UDP port");
+            throw new NetworkConfigException(
+                    "timed out waiting for the WireGuard process of " + name + " to open a UDP port");
         }
     }
 
@@ -250,7 +251,7 @@ public final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
             int errno = UapiCodec.errno(socket(name).request(request));
             if (errno != 0) {
                 throw new NetworkConfigException(
-                        "the WireGuard process of " + name + " refuses a configuration (errno " + errno + ")");
+                        "the WireGuard process of " + name + " rejected the configuration (errno " + errno + ")");
             }
         } finally {
             Arrays.fill(request, (byte) 0);

@@ -84,7 +84,7 @@ final class WgToolCodec {
         List<PresharedKey> psks = extractPresharedKeys(dump);
         List<String> lines = new String(dump, StandardCharsets.US_ASCII).lines().toList();
         if (lines.isEmpty()) {
-            throw new NetworkConfigException("'wg show dump' wrote nothing");
+            throw new NetworkConfigException("'wg show dump' produced no output");
         }
         String[] interfaceColumns = lines.get(0).split("\t", -1);
         Map<PublicKey, ActualPeer> peers = new HashMap<>();
@@ -97,7 +97,7 @@ final class WgToolCodec {
             }
             String[] columns = line.split("\t", -1);
             if (columns.length < PEER_COLUMNS) {
-                throw new NetworkConfigException("'wg show dump' wrote what is not understood");
+                throw new NetworkConfigException("cannot parse the output of 'wg show dump'");
             }
             peers.put(PublicKey.parse(columns[0]), parsePeer(columns, psks));
         }

@@ -207,7 +207,7 @@ public final class WireGuardBackends {
         InterfaceNames names = InterfaceNames.of(interfaceName);
         ProcessRunner runner = new ProcessRunner(commandPrefix);
         if (ProcessRunner.locate("ip") == null) {
-            throw new NetworkConfigException("'ip' is not installed: install the package iproute2");
+            throw new NetworkConfigException("'ip' is not installed: install the iproute2 package");
         }
         Iproute2Client iproute = new Iproute2Client(runner);
         Map<String, Iproute2Client.LinkSnapshot> snapshots = iproute.query(List.of(names.main(), names.spare()));
@@ -249,27 +249,28 @@ public final class WireGuardBackends {
             return true;
         }
         if (result.stderr().contains("Operation not permitted")) {
-            throw new NetworkConfigException("this process may not make network interfaces: run it as root, or give it "
-                    + "CAP_NET_ADMIN (in a container: --cap-add NET_ADMIN)");
+            throw new NetworkConfigException("not permitted to create network interfaces: run as root or grant"
+                    + " CAP_NET_ADMIN (in a container: --cap-add NET_ADMIN)");
         }
         return false;
     }
 
     private static void requireWgTool() {
         if (ProcessRunner.locate("wg") == null) {
-            throw new NetworkConfigException("'wg' is not installed: install the package wireguard-tools");
+            throw new NetworkConfigException("'wg' is not installed: install the wireguard-tools package");
         }
     }
 
     private static void requireUserspace(String implementation) {
         if (ProcessRunner.locate(implementation) == null) {
-            throw new NetworkConfigException("this kernel has no WireGuard and '" + implementation
-                    + "' is not installed: load the kernel module, install the package wireguard-go, or name another"
-                    + " program in " + UserspaceWireGuardBackend.IMPLEMENTATION_VARIABLE);
+            throw new NetworkConfigException("the kernel does not support WireGuard and '" + implementation
+                    + "' is not installed: load the kernel module, install the wireguard-go"
+                    + " package, or select another implementation with "
+                    + UserspaceWireGuardBackend.IMPLEMENTATION_VARIABLE);
         }
         if (!Files.exists(TUN_DEVICE)) {
-            throw new NetworkConfigException("this kernel has no WireGuard and " + TUN_DEVICE
-                    + " is missing: load the module tun (in a container: --device /dev/net/tun)");
+            throw new NetworkConfigException("the kernel does not support WireGuard and " + TUN_DEVICE
+                    + " is missing: load the tun module (in a container: --device /dev/net/tun)");
         }
     }
 }

@@ -78,7 +78,7 @@ class StunCodecTest {
             }
             byte[] altered = RESPONSE_V6.clone();
             altered[bit / 8] ^= (byte) (1 << bit % 8);
-            assertEquals(Optional.empty(), StunCodec.mappedAddress(altered, TRANSACTION), "bit " + bit);
+            assertEquals(Optional.empty(), StunCodec.mappedAddress(altered, TRANSACTION), "flipped bit " + bit);
         }
     }
 
@@ -98,7 +98,7 @@ class StunCodecTest {
         byte[] response = StunCodec.respond(LONG_TERM_REQUEST, V6).orElseThrow();
 
         assertEquals(Optional.of(V6), StunCodec.mappedAddress(response, Bytes.parseHex("78ad3433c6ad72c029da412e")));
-        assertEquals(44, response.length, "no fingerprint, since the request has none");
+        assertEquals(44, response.length, "the response must have no fingerprint if the request has none");
     }
 
     /** {@code turnutils_stunclient} and most other clients send a request without attributes. */
@@ -116,7 +116,9 @@ class StunCodecTest {
         byte[] request = StunCodec.request(TRANSACTION);
         for (Endpoint from : new Endpoint[] {V4, V6}) {
             byte[] response = StunCodec.respond(request, from).orElseThrow();
-            assertTrue(response.length <= request.length, response.length + " bytes for " + request.length);
+            assertTrue(
+                    response.length <= request.length,
+                    "response has " + response.length + " bytes, request has " + request.length);
             assertEquals(Optional.of(from), StunCodec.mappedAddress(response, TRANSACTION));
         }
     }

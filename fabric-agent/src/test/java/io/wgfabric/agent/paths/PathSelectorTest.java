@@ -178,10 +178,18 @@ class PathSelectorTest {
         assertEquals(evaluated.pathTo(newer), fastTracked.paths.selected().get(newer.id()));
         now = now.plus(PathSelector.DIRECT_TIMEOUT);
         assertInstanceOf(PeerPath.Relayed.class, evaluated.pathTo(newer));
-        assertEquals(evaluated.pathTo(newer), fastTracked.pathTo(newer), "both lose their patience at the same time");
-        assertFalse(new PathSelector().addNewPeers(netmap, List.of(right), left, now), "both are behind NATs");
-        assertFalse(new PathSelector().addNewPeers(netmap, List.of(publicPeer), newer, now), "this node begins");
-        assertFalse(fastTracked.paths.addNewPeers(netmap, List.of(newer), publicPeer, now), "it is not new");
+        assertEquals(
+                evaluated.pathTo(newer),
+                fastTracked.pathTo(newer),
+                "both selectors must fall back to the relay at the same time");
+        assertFalse(
+                new PathSelector().addNewPeers(netmap, List.of(right), left, now),
+                "no shortcut if both nodes are behind NATs");
+        assertFalse(
+                new PathSelector().addNewPeers(netmap, List.of(publicPeer), newer, now),
+                "no shortcut if this node is the initiator");
+        assertFalse(
+                fastTracked.paths.addNewPeers(netmap, List.of(newer), publicPeer, now), "no shortcut for a known peer");
     }
 
     @Test
@@ -212,10 +220,10 @@ class PathSelectorTest {
         assertEquals(Set.of(right.id()), local.paths.unstable());
         assertFalse(affectsOthers.test(newer));
         assertEquals(relayed, local.paths.selected().get(right.id()));
-        assertTrue(affectsOthers.test(natPeer), "a relay carries it");
-        assertFalse(affectsOthers.test(natPeer), "as before");
+        assertTrue(affectsOthers.test(natPeer), "a newly relayed peer affects the relay's entry");
+        assertFalse(affectsOthers.test(natPeer), "an unchanged path affects no other entry");
         advance(Duration.ofMinutes(4));
-        assertTrue(affectsOthers.test(newer), "the relays have died");
+        assertTrue(affectsOthers.test(newer), "relay failures affect other entries");
     }
 
     private void advance(Duration duration) {
@@ -262,20 +270,20 @@ class PathSelectorTest {
         nodeB.refreshHubSessions();
         PeerPath.Direct first = attempt(nodeB.pathTo(left));
         assertNotNull(first);
-        assertTrue(first.initiator(), "the one that joined later begins");
+        assertTrue(first.initiator(), "the newer node must initiate");
         assertEquals(
                 "198.51.100.4:4004",
                 String.valueOf(
                         first.candidate() == null ? null : first.candidate().main()));
         PeerPath.Direct passive = attempt(nodeA.pathTo(right));
-        assertNotNull(passive, "it can answer meanwhile");
+        assertNotNull(passive, "the responder must accept handshakes during the head start");
         assertFalse(passive.initiator());
         advance(PathSelector.HEAD_START);
         PeerPath.Direct delayed = attempt(nodeA.pathTo(right));
         assertNotNull(delayed);
         assertTrue(delayed.initiator());
         advance(PathSelector.CANDIDATE_TIMEOUT);
-        assertNull(attempt(nodeA.pathTo(right)), "not for ever");
+        assertNull(attempt(nodeA.pathTo(right)), "the attempt must time out");
     }
 
     @Test
@@ -288,7 +296,9 @@ class PathSelectorTest {
         via(local.pathTo(right));
         advance(PathSelector.SWITCH_DELAY.minusMillis(1));
         via(local.pathTo(right));
-        assertTrue(local.paths.nextDelay().compareTo(Duration.ofMillis(1)) <= 0, "it looks again in time");
+        assertTrue(
+                local.paths.nextDelay().compareTo(Duration.ofMillis(1)) <= 0,
+                "the next evaluation must run by the switch time");
         advance(Duration.ofMillis(1));
         PeerPath.Direct path = direct(local.pathTo(right));
         assertEquals(PathSelector.KEEPALIVE_SECONDS, path.keepaliveSeconds());
@@ -311,11 +321,11 @@ class PathSelectorTest {
         advance(PathLiveness.DEAD_TIMEOUT);
         direct(local.pathTo(right));
         local.pings.put(right.id(), new PingResult(PathLiveness.MAX_LOST_PINGS, null));
-        assertNull(attempt(local.pathTo(right)), "the entry goes, and its session with it");
+        assertNull(attempt(local.pathTo(right)), "the peer entry must be removed to drop its session");
         local.peers.remove(right.keys().main());
         Member moved = with(right, nat("198.51.100.5:6006", true), null);
         PeerPath.Direct retry = attempt(local.pathTo(moved));
-        assertNotNull(retry, "a new candidate is tried at once");
+        assertNotNull(retry, "a new candidate must be tried immediately");
         local.session(moved, now, 10);
         advance(PathSelector.SWITCH_DELAY);
         direct(local.pathTo(moved));
@@ -333,7 +343,7 @@ class PathSelectorTest {
         via(local.pathTo(moved));
         local.peers.remove(right.keys().main());
 
-        assertNotNull(attempt(local.pathTo(moved)), "the first retry is immediate");
+        assertNotNull(attempt(local.pathTo(moved)), "the first retry must be immediate");
         Instant lastAttempt = now;
         for (int second = 0; second < 120; second++) {
             advance(Duration.ofSeconds(1));
@@ -355,7 +365,7 @@ class PathSelectorTest {
         for (int second = 0; second < 30; second++) {
             advance(Duration.ofSeconds(1));
             local.refreshHubSessions();
-            assertNotNull(attempt(local.pathTo(reachable)), "after " + second + " s");
+            assertNotNull(attempt(local.pathTo(reachable)), "no direct attempt after " + second + " s");
         }
     }
 
@@ -366,7 +376,9 @@ class PathSelectorTest {
         advance(PathLiveness.DEAD_TIMEOUT);
         local.session(right, now.minus(PathLiveness.DEAD_TIMEOUT), 100 + 148);
         via(local.pathTo(right));
-        assertTrue(local.paths.untilSwitch(now).toMillis() > 0, "the signal gets out before the entry goes");
+        assertTrue(
+                local.paths.untilSwitch(now).toMillis() > 0,
+                "the leave signal must be sent before the peer entry is removed");
         assertTrue(local.paths.nextDelay().compareTo(PathSelector.HEAD_START) < 0);
     }
 
@@ -387,7 +399,7 @@ class PathSelectorTest {
         Instant died = now;
         Instant pingSentAt = null;
         while (local.pathTo(other) instanceof PeerPath.Direct) {
-            assertTrue(now.isBefore(died.plusSeconds(60)), "it stays on a dead way");
+            assertTrue(now.isBefore(died.plusSeconds(60)), "the dead path was not abandoned within 60 s");
             PingResult lastResult = local.pings.getOrDefault(other.id(), PingResult.NONE);
             if (pingSentAt == null && local.paths.suspected().contains(other.id())) {
                 pingSentAt = now;
@@ -416,7 +428,7 @@ class PathSelectorTest {
         }
         Duration elapsed = timeUntilFallback(local, other);
         assertTrue(elapsed.compareTo(Duration.ofMillis(2_500)) < 0, elapsed::toString);
-        assertNotNull(attempt(local.pathTo(other)), "both try again at once");
+        assertNotNull(attempt(local.pathTo(other)), "the direct path must be retried immediately");
         local.session(other, handshake, 100_000);
         via(local.pathTo(other));
         local.session(other, now, 100_200);
@@ -487,7 +499,9 @@ class PathSelectorTest {
         Member nodeA = with(left, nat("198.51.100.4:4004", false), null);
         Member nodeB = with(right, nat("198.51.100.5:5005", false), null);
         assertNull(attempt(new TestNode(nodeA).pathTo(nodeB)));
-        assertNotNull(attempt(new TestNode(nodeA).pathTo(right)), "one alone may meet the other");
+        assertNotNull(
+                attempt(new TestNode(nodeA).pathTo(right)),
+                "hole punching must be attempted if only one NAT is symmetric");
     }
 
     @Test
@@ -509,7 +523,7 @@ class PathSelectorTest {
         advance(PathSelector.DIRECT_TIMEOUT);
         local.refreshHubSessions();
         PeerPath.Direct attempt = attempt(local.pathTo(other));
-        assertNotNull(attempt, "the other end may come at any time");
+        assertNotNull(attempt, "the peer entry must remain, because the peer may connect at any time");
         local.session(other, now, 1);
         advance(PathSelector.SWITCH_DELAY);
         direct(local.pathTo(other));
@@ -573,7 +587,7 @@ class PathSelectorTest {
             wasAttempting = attempting;
             advance(Duration.ofSeconds(1));
         }
-        assertTrue(windows >= 2, windows + " turns in two minutes");
+        assertTrue(windows >= 2, "too few retry windows in two minutes: " + windows);
     }
 
     @Test
@@ -612,7 +626,8 @@ class PathSelectorTest {
         advance(PathLiveness.DEAD_TIMEOUT);
         assertEquals(new PeerPath.Relayed(hubB.id(), null), spoke.hubPathTo(publicPeer, members));
         assertNull(
-                new TestNode(left).hubPathTo(publicPeer, List.of(publicPeer, left)), "without a hub there is no way");
+                new TestNode(left).hubPathTo(publicPeer, List.of(publicPeer, left)),
+                "a spoke without a hub must have no path");
     }
 
     /** If one end left the hub before the other's next evaluation, its packets would be dropped until then. */
@@ -626,8 +641,10 @@ class PathSelectorTest {
         spoke.refreshHubSessions();
         assertTrue(
                 spoke.pathTo(publicPeer) instanceof PeerPath.Relayed relayed && relayed.attempt() != null,
-                "now it is a mesh");
-        assertTrue(spoke.paths.nextDelay().compareTo(Duration.ofMillis(100)) < 0, "both look often");
+                "a direct path must be attempted after the switch to a mesh topology");
+        assertTrue(
+                spoke.paths.nextDelay().compareTo(Duration.ofMillis(100)) < 0,
+                "paths must be polled quickly during the attempt");
         spoke.session(publicPeer, now, 1);
         assertTrue(spoke.pathTo(publicPeer) instanceof PeerPath.Relayed);
         assertTrue(spoke.paths.nextDelay().compareTo(Duration.ofMillis(100)) < 0);

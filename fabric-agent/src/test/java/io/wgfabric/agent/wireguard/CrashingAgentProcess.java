@@ -58,10 +58,10 @@ final class CrashingAgentProcess {
         Process process = new ProcessBuilder(command).inheritIO().start();
         if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             process.destroyForcibly();
-            throw new AssertionError("it does not end");
+            throw new AssertionError("timed out waiting for the agent subprocess to exit");
         }
         if (process.exitValue() != 0 && process.exitValue() != CRASH_EXIT_CODE) {
-            throw new AssertionError("it failed with status " + process.exitValue());
+            throw new AssertionError("agent subprocess failed with exit status " + process.exitValue());
         }
         return process.exitValue() == CRASH_EXIT_CODE;
     }

@@ -115,14 +115,14 @@ public final class FakeWireGuardBackend
     private FakeInterface interfaceFor(NetworkChange change) {
         FakeInterface iface = interfaces.get(change.slot());
         if (iface == null) {
-            throw new AssertionError("no interface for " + change);
+            throw new AssertionError("interface does not exist for change " + change);
         }
         return iface;
     }
 
     private static void require(boolean condition, NetworkChange change) {
         if (!condition) {
-            throw new AssertionError("the system refuses " + change);
+            throw new AssertionError("a real system would reject change " + change);
         }
     }
 
@@ -199,7 +199,7 @@ public final class FakeWireGuardBackend
     private ActualPeer peer(NetworkChange change, PublicKey key) {
         ActualPeer peer = interfaceFor(change).peers.get(key);
         if (peer == null) {
-            throw new AssertionError("no peer for " + change);
+            throw new AssertionError("peer does not exist for change " + change);
         }
         return peer;
     }

@@ -58,7 +58,9 @@ class FirewalldTest {
                 await().atMost(Duration.ofSeconds(60))
                         .until(() -> runner.run("firewall-cmd", "--state").isSuccess());
                 trustUnderlay(runner);
-                assertFalse(PacketFilterTest.canReach(client, server.v4, 5432), "it lets in little");
+                assertFalse(
+                        PacketFilterTest.canReach(client, server.v4, 5432),
+                        "firewalld should block the port by default");
                 FirewallExceptions exceptions =
                         new FirewallExceptions(WireGuardBackends.interfaceNames(server.interfaceName), runner);
                 exceptions.apply(POOLS, false);

@@ -183,7 +183,7 @@ class ForwardingConfiguratorTest {
             assertEquals(
                     2,
                     installed.split("for the fabric alone: ", -1).length - 1,
-                    "told to the next agent: " + installed);
+                    "rule comments should preserve the state for a restarted agent: " + installed);
         }
     }
 
@@ -247,7 +247,10 @@ class ForwardingConfiguratorTest {
         for (String blocked : List.of("10.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "192.168.0.0/16")) {
             assertTrue(v4.get(1).contains(blocked), blocked);
         }
-        assertEquals("oifname " + OVERLAY_INTERFACES + " drop", v4.get(0), "not into the fabric again");
+        assertEquals(
+                "oifname " + OVERLAY_INTERFACES + " drop",
+                v4.get(0),
+                "packets should not be relayed back into the overlay");
         assertEquals(
                 "oifname != " + OVERLAY_INTERFACES + " ip6 daddr { ::/3, 4000::/2, 8000::/1 } drop",
                 dropRules(exit, "ipv6").get(1));

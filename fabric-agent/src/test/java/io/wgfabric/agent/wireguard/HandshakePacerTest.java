@@ -173,12 +173,16 @@ class HandshakePacerTest {
         Set<Integer> started = started(meshPacer.pace(mesh(), withHandshakes(Set.of()), START));
         assertEquals(HandshakePacer.MAX_CONCURRENT, started.size());
         assertTrue(
-                started.contains(30) && started.contains(39) && started.contains(0), "from its own id on: " + started);
+                started.contains(30) && started.contains(39) && started.contains(0),
+                "handshakes should start at the node's own ID: " + started);
         assertEquals(started, started(meshPacer.pace(mesh(), withHandshakes(Set.of()), START.plusMillis(60))));
         assertTrue(meshPacer.isWaiting());
 
         Set<Integer> next = started(meshPacer.pace(mesh(), withHandshakes(Set.of(30, 31)), START.plusMillis(120)));
-        assertEquals(HandshakePacer.MAX_CONCURRENT + 2, next.size(), "who has answered keeps its keepalive");
+        assertEquals(
+                HandshakePacer.MAX_CONCURRENT + 2,
+                next.size(),
+                "peers that completed a handshake should keep their keepalive");
         assertTrue(next.containsAll(started));
     }
 
@@ -188,10 +192,12 @@ class HandshakePacerTest {
         Set<Integer> started = Set.of();
         int rounds = 0;
         for (; started.size() < PEER_COUNT; rounds++) {
-            assertTrue(rounds <= PEER_COUNT / HandshakePacer.MAX_CONCURRENT, "it ends");
+            assertTrue(
+                    rounds <= PEER_COUNT / HandshakePacer.MAX_CONCURRENT,
+                    "pacing should finish within the expected number of rounds");
             Instant now = START.plus(HandshakePacer.PENDING_TIMEOUT.multipliedBy(rounds));
             Set<Integer> next = started(meshPacer.pace(mesh(), withHandshakes(Set.of()), now));
-            assertTrue(next.containsAll(started), "what was begun is not stopped");
+            assertTrue(next.containsAll(started), "started handshakes should not be stopped");
             started = next;
         }
         assertEquals(1 + (PEER_COUNT - 1) / HandshakePacer.MAX_CONCURRENT, rounds);

@@ -73,7 +73,7 @@ class InterfaceCoexistenceTest {
             testbed.converge();
             NetworkConfigException e = assertThrows(
                     NetworkConfigException.class, () -> WireGuardBackends.requireCreatable(a.interfaceName));
-            assertTrue(String.valueOf(e.getMessage()).endsWith("give this node another interface name"));
+            assertTrue(String.valueOf(e.getMessage()).endsWith("use a different interface name for this node"));
         }
     }
 

@@ -132,6 +132,6 @@ class KernelWireGuardBackendTest {
         a.ownKeys.clear();
         NetworkConfigException e = assertThrows(
                 NetworkConfigException.class, () -> WireGuardBackends.open(a.interfaceName, Set.of(), a.prefix()));
-        assertTrue(String.valueOf(e.getMessage()).contains("belongs to someone else"), e.getMessage());
+        assertTrue(String.valueOf(e.getMessage()).contains("does not belong to this node"), e.getMessage());
     }
 }

@@ -54,8 +54,8 @@ class LeakGuardTest {
             leakGuard.apply(routeConfig(a));
             assertEquals(2, a.countLostPings(2, b.v4));
             assertEquals(2, egressPackets(a));
-            assertEquals(1, a.countLostPings(1, Address.parse("100.64.9.1")), "nobody is there");
-            assertEquals(3, egressPackets(a), "but the host is in that network itself");
+            assertEquals(1, a.countLostPings(1, Address.parse("100.64.9.1")), "no host should respond at this address");
+            assertEquals(3, egressPackets(a), "packets to a directly attached subnet should not be dropped");
 
             leakGuard.apply(RouteConfig.empty(Set.of()));
             assertTrue(a.run("nft", "list", "tables").lines().allMatch("table ip seen"::equals));

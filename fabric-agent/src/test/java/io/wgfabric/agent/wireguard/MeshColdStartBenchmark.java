@@ -49,7 +49,8 @@ final class MeshColdStartBenchmark implements AutoCloseable {
         public String toString() {
             return String.format(
                     Locale.ROOT,
-                    "%d of %d pairs: median %.2f s, p99 %.2f s, worst %.2f s; WireGuard's CPU %.1f s, %d kB of handshakes",
+                    "%d of %d pairs connected: median %.2f s, p99 %.2f s, max %.2f"
+                            + " s; WireGuard CPU time %.1f s, handshake traffic %d kB",
                     connected,
                     pairs,
                     median,

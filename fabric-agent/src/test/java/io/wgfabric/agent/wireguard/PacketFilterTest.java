@@ -54,7 +54,7 @@ class PacketFilterTest {
     static boolean canReach(WireGuardTestbed.Node from, Address to, int port) {
         ProcessRunner runner = new ProcessRunner(from.prefix());
         ProcessRunner.Result result = runner.run("timeout", "1", "bash", "-c", "</dev/tcp/" + to + "/" + port);
-        assertFalse(result.isSuccess(), "somebody listens");
+        assertFalse(result.isSuccess(), "no process should be listening on the port");
         return result.stderr().contains("refused");
     }
 
@@ -81,15 +81,15 @@ class PacketFilterTest {
             assertEquals("", filter.apply(config(db, allowFrom(web, "tcp/5432", "tcp/8000-8010", "tcp/8005-8020"))));
 
             for (Address address : List.of(db.v4, db.v6)) {
-                assertTrue(canReach(web, address, 5432), "opened");
-                assertTrue(canReach(web, address, 8020), "the end of a range");
-                assertFalse(canReach(web, address, 22), "no rule opens it");
-                assertFalse(canReach(laptop, address, 5432), "not for this one");
-                assertTrue(canReach(laptop, address, 7443), "the fabric's own");
-                assertEquals(0, laptop.countLostPings(1, address), "ways are watched");
+                assertTrue(canReach(web, address, 5432), "an allowed port should be reachable");
+                assertTrue(canReach(web, address, 8020), "the last port of a range should be reachable");
+                assertFalse(canReach(web, address, 22), "a port without a rule should be blocked");
+                assertFalse(canReach(laptop, address, 5432), "a source without a rule should be blocked");
+                assertTrue(canReach(laptop, address, 7443), "the cluster service port should always be reachable");
+                assertEquals(0, laptop.countLostPings(1, address), "path probes should always be allowed");
             }
             for (Address address : List.of(laptop.v4, laptop.v6)) {
-                assertTrue(canReach(db, address, 22), "what begins here is answered");
+                assertTrue(canReach(db, address, 22), "replies to outbound connections should be allowed");
                 assertEquals(0, db.countLostPings(1, address));
             }
 
@@ -103,7 +103,7 @@ class PacketFilterTest {
                 db.run("nft", "flush", "ruleset");
                 assertFalse(
                         db.run("nft", "list", "tables").isEmpty(),
-                        "somebody took all rules away but those that are held");
+                        "the process-owned table should survive a ruleset flush");
                 filter.apply(config);
             }
             WireGuardTestbed.PingStats blockedStats = blockedPing.stop();
@@ -114,8 +114,8 @@ class PacketFilterTest {
             await().until(() -> Files.size(flow.log()) > 500);
             filter.apply(config(db, allowFrom(web, "tcp/5432")));
             long logSize = Files.size(flow.log());
-            assertEquals(1, laptop.countLostPings(1, PRINTER), "takes a second");
-            assertTrue(Files.size(flow.log()) < logSize + 500, "a flow that was open is closed with its rule");
+            assertEquals(1, laptop.countLostPings(1, PRINTER), "the ping should time out, which takes one second");
+            assertTrue(Files.size(flow.log()) < logSize + 500, "removing a rule should cut its established flows");
             flow.stop();
 
             // Publish a port with DNAT, as a container engine does.
@@ -123,12 +123,12 @@ class PacketFilterTest {
                     "nft",
                     "add table ip nat; add chain ip nat pre { type nat hook prerouting priority dstnat; };"
                             + " add rule ip nat pre tcp dport 8080 redirect to 5432");
-            assertFalse(canReach(web, db.v4, 8080), "the port that was asked for counts");
+            assertFalse(canReach(web, db.v4, 8080), "the filter should match the port before DNAT");
             assertTrue(canReach(web, db.v4, 5432));
 
             filter.apply(new PacketFilter.Config(
                     List.of(), List.of(db.v4), List.of(), db.subnets, Set.of(), Set.of(51_819), List.of(), null));
-            assertFalse(canReach(laptop, PRINTER, 22), "its own address in a network that it only relays to");
+            assertFalse(canReach(laptop, PRINTER, 22), "a relay's own address in a relayed subnet should be blocked");
 
             filter.apply(new PacketFilter.Config(
                     List.of(),
@@ -140,12 +140,12 @@ class PacketFilterTest {
                     List.of(),
                     List.of(web.v4.toPrefix(), web.v6.toPrefix())));
             for (Address address : List.of(db.v4, db.v6)) {
-                assertEquals(0, web.countLostPings(1, address), "its hub watches the way");
-                assertEquals(1, laptop.countLostPings(1, address), "another tenant gets no echo");
+                assertEquals(0, web.countLostPings(1, address), "path probes from the hub should be allowed");
+                assertEquals(1, laptop.countLostPings(1, address), "pings from another tenant should be blocked");
             }
 
             filter.apply(null);
-            assertTrue(canReach(laptop, db.v4, 22), "no policy: all is open");
+            assertTrue(canReach(laptop, db.v4, 22), "all traffic should be allowed without a policy");
             firewall.release();
         }
     }
@@ -184,7 +184,7 @@ class PacketFilterTest {
         try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
             NftablesFirewall firewall = firewall(testbed.add("a"));
             String error = firewall.apply("refused", "no such words drop\n");
-            assertTrue(error.startsWith("nft does not take the fabric's rules: "), error);
+            assertTrue(error.startsWith("nft failed to load the firewall rules: "), error);
             assertEquals("", firewall.apply("taken", validRules));
             assertEquals(error, firewall.apply("refused", "no such words drop\n"));
             assertEquals("", firewall.apply("taken", validRules));

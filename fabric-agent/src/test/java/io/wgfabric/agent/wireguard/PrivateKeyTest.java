@@ -38,7 +38,8 @@ class PrivateKeyTest {
         PrivateKey key = PrivateKey.of(BYTES);
         assertEquals("PrivateKey(…)", key.toString());
         assertEquals(
-                "PlaneKey[privateKey=PrivateKey(…), listenPort=1, atOnce=false]", new InterfaceKey(key, 1).toString());
+                "InterfaceKey[privateKey=PrivateKey(…), listenPort=1, force=false]",
+                new InterfaceKey(key, 1).toString());
         assertFalse(Serializable.class.isAssignableFrom(PrivateKey.class));
     }
 

@@ -72,7 +72,7 @@ class ReconcilerPropertyTest {
         for (int applied = 0; applied < plan.changes().size(); applied++) {
             FakeWireGuardBackend crashed = FakeWireGuardBackend.of(before);
             crashed.apply(plan.changes().subList(0, applied));
-            assertConnectivityPreserved(scenario, before, crashed.read(), context + ", after " + applied);
+            assertConnectivityPreserved(scenario, before, crashed.read(), context + ", after " + applied + " changes");
             ReconcilePlan recoveryPlan = Reconciler.reconcile(desired, crashed.read(), scenario.now);
             crashed.apply(recoveryPlan.changes());
             assertEquals(after, crashed.read(), context + ", crash after " + applied + " of " + plan.changes());
@@ -93,13 +93,13 @@ class ReconcilerPropertyTest {
             List<NetworkChange> changes = Reconciler.reconcile(scenario.desired(), backend.read(), scenario.now)
                     .changes();
             if (changes.isEmpty()) {
-                assertEquals(after, backend.read(), context + ", one change a life");
+                assertEquals(after, backend.read(), context + ", one change per restart");
                 return;
             }
             backend.apply(changes.subList(0, 1));
-            assertConnectivityPreserved(scenario, before, backend.read(), context + ", life " + restart);
+            assertConnectivityPreserved(scenario, before, backend.read(), context + ", restart " + restart);
         }
-        throw new AssertionError(context + ": no end after " + MAX_RESTARTS + " changes");
+        throw new AssertionError(context + ": not converged after " + MAX_RESTARTS + " changes");
     }
 
     /**
@@ -128,7 +128,7 @@ class ReconcilerPropertyTest {
         backend.apply(List.of(partial));
         backend.apply(Reconciler.reconcile(scenario.desired(), backend.read(), scenario.now)
                 .changes());
-        assertEquals(after, backend.read(), context + ", torn " + torn);
+        assertEquals(after, backend.read(), context + ", partially applied " + torn);
     }
 
     private static void assertNothingUnchangedIsRemoved(

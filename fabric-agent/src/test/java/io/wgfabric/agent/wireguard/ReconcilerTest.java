@@ -218,7 +218,9 @@ class ReconcilerTest {
         backend.handshake(0, PEER_MAIN, NOW);
         apply(withoutSpare);
         assertTrue(apply(withoutSpare).isConverged());
-        assertTrue(backend.read().spare().exists(), "the other end may still send there");
+        assertTrue(
+                backend.read().spare().exists(),
+                "the spare interface should remain while the peer may still send to it");
         assertEquals(0, peer(1, PEER_SPARE).keepaliveSeconds());
         backend.handshake(1, PEER_SPARE, LONG_AGO);
         apply(withoutSpare);

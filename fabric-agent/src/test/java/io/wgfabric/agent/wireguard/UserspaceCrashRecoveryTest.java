@@ -56,11 +56,11 @@ class UserspaceCrashRecoveryTest {
             crashes += crashAfterEachChange(stage, previous, node, peer);
             previous = stage;
         }
-        assertTrue(crashes > 25, "it was killed in the middle of things: " + crashes);
+        assertTrue(crashes > 25, "expected more than 25 crashes, got " + crashes);
         for (WireGuardTestbed.PingStream ping : List.of(forward, reverse)) {
             WireGuardTestbed.PingStats stats = ping.stop();
-            assertTrue(stats.sent() > 100, "there was traffic");
-            assertEquals(0, stats.lost(), "of " + stats.sent());
+            assertTrue(stats.sent() > 100, "expected more than 100 pings to be sent");
+            assertEquals(0, stats.lost(), "pings lost out of " + stats.sent());
         }
     }
 
@@ -85,7 +85,7 @@ class UserspaceCrashRecoveryTest {
             converge(stage, node, peer);
             ActualNetwork finalState = withoutCounters(node.backend().read());
             if (expected != null) {
-                assertEquals(expected, finalState, stage + ", killed after " + changes);
+                assertEquals(expected, finalState, stage + ", crash after " + changes + " changes");
             }
             expected = finalState;
         }

@@ -94,7 +94,10 @@ class UserspaceWireGuardBackendTest {
         testbed.remove(third);
         testbed.converge();
         disabledLate.awaitPing(disabledEarly.v4);
-        assertEquals(1, disabledLate.backend().read().main().peers().size(), "who was removed is gone here too");
+        assertEquals(
+                1,
+                disabledLate.backend().read().main().peers().size(),
+                "the removed peer should also be removed from the IPv4-only node");
     }
 
     /**
@@ -114,7 +117,7 @@ class UserspaceWireGuardBackendTest {
                 program.toString());
         NetworkConfigException e = assertThrows(NetworkConfigException.class, () -> backend.create("wgfends0"));
         String message = String.valueOf(e.getMessage());
-        assertTrue(message.contains("ended as soon as it was started for wgfends0"), message);
+        assertTrue(message.contains("exited immediately after starting for interface wgfends0"), message);
         assertTrue(message.contains("fs.inotify.max_user_instances"), message);
     }
 
@@ -211,7 +214,7 @@ class UserspaceWireGuardBackendTest {
         assertEquals(1, processes.size());
         processes.forEach(ProcessHandle::destroyForcibly);
         Awaitility.await().until(() -> !node.backend().read().main().exists());
-        assertTrue(Files.exists(socket(node.interfaceName)), "a stale socket is left");
+        assertTrue(Files.exists(socket(node.interfaceName)), "the killed process should leave a stale socket");
     }
 
     private static String failureMessage(Executable action) {
@@ -284,7 +287,7 @@ class UserspaceWireGuardBackendTest {
         Node a = testbed.add("a");
         testbed.converge();
         String message = failureMessage(() -> WireGuardBackends.open(a.interfaceName, Set.of(), a.prefix()));
-        assertTrue(message.contains("interface " + a.interfaceName + " belongs to someone else"));
+        assertTrue(message.contains("interface " + a.interfaceName + " does not belong to this node"));
         assertEquals(List.of(), a.reconcile().changes());
     }
 
@@ -366,7 +369,7 @@ class UserspaceWireGuardBackendTest {
         int lost = 0;
         for (WireGuardTestbed.PingStream ping : pings) {
             WireGuardTestbed.PingStats stats = ping.stop();
-            assertTrue(stats.sent() > 20, "there was traffic");
+            assertTrue(stats.sent() > 20, "expected more than 20 pings to be sent");
             lost += stats.lost();
         }
         return lost;

@@ -194,6 +194,6 @@ class WireGuardCodecsTest {
         NetworkConfigException e = assertThrows(
                 NetworkConfigException.class,
                 () -> new ProcessRunner(List.of()).run("sh", "-c", "head -c 20000000 /dev/zero"));
-        assertTrue(String.valueOf(e.getMessage()).contains("more than is sensible"), e.getMessage());
+        assertTrue(String.valueOf(e.getMessage()).contains("exceeds the size limit"), e.getMessage());
     }
 }

@@ -75,7 +75,7 @@ final class WireGuardTestbed implements AutoCloseable {
         assertTrue(Files.exists(Path.of("/dev/net/tun")), "/dev/net/tun is missing");
         WireGuardTestbed testbed = new WireGuardTestbed(v6Only);
         ProcessRunner.Result result = testbed.host.run("ip", "netns", "add", testbed.bridge);
-        assertTrue(result.isSuccess(), "cannot make network namespaces: " + result.errorMessage());
+        assertTrue(result.isSuccess(), "cannot create network namespace: " + result.errorMessage());
         Runtime.getRuntime().addShutdownHook(testbed.shutdownHook);
         testbed.run(testbed.bridge, "ip", "link", "add", "br0", "type", "bridge");
         testbed.addAddress(testbed.bridge, BRIDGE_HOST_NUMBER, "br0");

@@ -72,14 +72,14 @@ public final class PolicyEvaluator {
             List<FlowEndpoint> to = resolve(test.to());
             for (PortRange ports : orEmpty(test.allow())) {
                 if (!isAllowed(from, to, ports, true)) {
-                    failures.add("test " + number + " fails: " + test.from() + " does not reach " + test.to() + " on "
+                    failures.add("test " + number + " failed: " + test.from() + " cannot reach " + test.to() + " on "
                             + ports);
                 }
             }
             for (PortRange ports : orEmpty(test.deny())) {
                 if (isAllowed(from, to, ports, false)) {
                     failures.add(
-                            "test " + number + " fails: " + test.from() + " reaches " + test.to() + " on " + ports);
+                            "test " + number + " failed: " + test.from() + " can reach " + test.to() + " on " + ports);
                 }
             }
         }

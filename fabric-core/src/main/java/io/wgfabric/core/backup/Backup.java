@@ -77,7 +77,7 @@ public final class Backup {
     public static byte[] seal(FabricState state, Sealer sealer, Instant now) {
         Cluster cluster = state.cluster();
         if (cluster == null) {
-            throw new BackupException("there is no cluster yet");
+            throw new BackupException("cluster is not bootstrapped yet");
         }
         byte[] snapshot = StateCodec.encode(state);
         Header header = new Header(
@@ -94,7 +94,8 @@ public final class Backup {
                 .toArray();
         long size = MAGIC.length + 1L + Integer.BYTES + headerBytes.length + Integer.BYTES + sealed.length;
         if (size > MAX_BYTES) {
-            throw new BackupException("the state is too large for a backup: " + size + " of " + MAX_BYTES + " bytes");
+            throw new BackupException(
+                    "state is too large to back up: " + size + " bytes exceeds the limit of " + MAX_BYTES);
         }
         ByteBuffer out = ByteBuffer.allocate((int) size);
         out.put(MAGIC).put(VERSION).putInt(headerBytes.length).put(headerBytes);
@@ -108,32 +109,33 @@ public final class Backup {
      */
     public static Backup parse(byte[] file) {
         if (file.length < MAGIC.length + 1 || !Arrays.equals(MAGIC, 0, MAGIC.length, file, 0, MAGIC.length)) {
-            throw new BackupException("this is no backup of a fabric");
+            throw new BackupException("not a fabric backup file");
         }
         ByteBuffer in = ByteBuffer.wrap(file).position(MAGIC.length);
         int version = in.get();
         if (version != VERSION) {
-            throw new BackupException("a backup of version " + version + "; this program reads version " + VERSION);
+            throw new BackupException(
+                    "unsupported backup format version " + version + "; this program reads version " + VERSION);
         }
         String text = new String(readSection(in, MAX_HEADER_BYTES), StandardCharsets.UTF_8);
         Bytes sealed = Bytes.of(readSection(in, MAX_BYTES));
         if (in.hasRemaining()) {
-            throw new BackupException("the backup is damaged: " + in.remaining() + " bytes too many");
+            throw new BackupException("backup is corrupt: " + in.remaining() + " trailing bytes");
         }
         try {
             return new Backup(Json.mapper().readValue(text, Header.class), text, sealed);
         } catch (JacksonException | IllegalArgumentException e) {
-            throw new BackupException("the backup is damaged: its header cannot be read", e);
+            throw new BackupException("backup is corrupt: cannot parse its header", e);
         }
     }
 
     private static byte[] readSection(ByteBuffer in, int limit) {
         int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
         if (length > limit) {
-            throw new BackupException("the backup is damaged: a part has " + length + " bytes");
+            throw new BackupException("backup is corrupt: invalid section length of " + length + " bytes");
         }
         if (length < 0 || length > in.remaining()) {
-            throw new BackupException("the backup is cut off after " + in.limit() + " bytes");
+            throw new BackupException("backup is truncated after " + in.limit() + " bytes");
         }
         byte[] section = new byte[length];
         in.get(section);
@@ -152,25 +154,24 @@ public final class Backup {
      */
     public FabricState open(Sealer sealer) {
         if (!sealer.fingerprint().equals(header.sealedUnder())) {
-            throw new BackupException("this is not the sealing key of the backup: it needs the key "
-                    + header.sealedUnder() + " of cluster " + header.cluster() + ", this one is "
-                    + sealer.fingerprint());
+            throw new BackupException("wrong sealing key: the backup requires key " + header.sealedUnder()
+                    + " of cluster " + header.cluster() + ", but got " + sealer.fingerprint());
         }
         if (header.level() > FeatureLevels.LATEST) {
-            throw new BackupException("the cluster is of level " + header.level() + " and this program knows level "
-                    + FeatureLevels.LATEST + ": use a newer one");
+            throw new BackupException("backup requires feature level " + header.level()
+                    + ", but this program supports only up to " + FeatureLevels.LATEST + "; install a newer version");
         }
         byte[] snapshot;
         try {
             snapshot = sealer.derive(PURPOSE).unseal(headerText, sealed);
         } catch (CryptoException e) {
-            throw new BackupException("the backup was altered or damaged: it does not open under its key", e);
+            throw new BackupException("cannot decrypt the backup: it was modified or is corrupt", e);
         }
         FabricState state;
         try {
             state = StateCodec.decodeState(snapshot);
         } catch (CodecException e) {
-            throw new BackupException("this program cannot read the state in the backup: " + e.getMessage(), e);
+            throw new BackupException("cannot decode the state in the backup: " + e.getMessage(), e);
         }
         verify(state, snapshot);
         return state;
@@ -179,7 +180,7 @@ public final class Backup {
     private void verify(FabricState state, byte[] snapshot) {
         if (!Bytes.sha256(snapshot).equals(header.digest())
                 || !StateCodec.digest(state).equals(header.digest())) {
-            throw new BackupException("the state in the backup has not the digest that the backup names");
+            throw new BackupException("state in the backup does not match the digest in its header");
         }
         Cluster cluster = state.cluster();
         boolean matchesHeader = cluster != null
@@ -188,10 +189,10 @@ public final class Backup {
                 && cluster.level() == header.level()
                 && state.revision().equals(header.revision());
         if (!matchesHeader) {
-            throw new BackupException("the state in the backup is another than the backup names");
+            throw new BackupException("state in the backup does not match its header");
         }
         if (!state.audit().isIntact() || !state.routineAudit().isIntact()) {
-            throw new BackupException("the audit chain in the backup is broken");
+            throw new BackupException("audit log in the backup has a broken hash chain");
         }
     }
 }

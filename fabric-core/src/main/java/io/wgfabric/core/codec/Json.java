@@ -59,7 +59,7 @@ public final class Json {
             public Object deserializeKey(String key, DeserializationContext context) {
                 return NodeId.isValid(key)
                         ? new NodeId(key)
-                        : context.handleWeirdKey(NodeId.class, key, "not a node's id");
+                        : context.handleWeirdKey(NodeId.class, key, "invalid node ID");
             }
         });
         module.addSerializer(Revision.class, new ValueSerializer<Revision>() {
@@ -104,7 +104,7 @@ public final class Json {
                     return format.parse().apply(text);
                 } catch (IllegalArgumentException e) {
                     String message = e.getMessage();
-                    return context.reportInputMismatch(this, "%s", message == null ? "bad value" : message);
+                    return context.reportInputMismatch(this, "%s", message == null ? "invalid value" : message);
                 }
             }
         });

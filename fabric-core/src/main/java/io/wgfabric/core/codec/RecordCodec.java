@@ -142,7 +142,7 @@ public final class RecordCodec {
         in.nextToken();
         Object value = adapter.read(in);
         if (in.nextToken() != null) {
-            throw new StreamReadException(in, "there is more after the value");
+            throw new StreamReadException(in, "unexpected content after the JSON value");
         }
         return value;
     }

@@ -75,17 +75,17 @@ public final class StateCodec {
         try {
             V value = Json.mapper().readValue(bytes, type);
             if (value == null) {
-                throw new IllegalArgumentException("it is null");
+                throw new IllegalArgumentException("value is null");
             }
             return converter.apply(value);
         } catch (RuntimeException e) {
             if (e instanceof InvalidTypeIdException unknown && unknown.getTypeId() != null) {
                 throw new CodecException(
-                        "this manager's software is too old: it does not know '" + unknown.getTypeId()
+                        "this manager's software is too old: unknown type '" + unknown.getTypeId()
                                 + "'; install a newer version",
                         e);
             }
-            throw new CodecException("cannot read " + type.getSimpleName() + ": " + firstLine(e), e);
+            throw new CodecException("cannot decode " + type.getSimpleName() + ": " + firstLine(e), e);
         }
     }
 

@@ -91,8 +91,8 @@ record StateSnapshot(
 
     StateSnapshot {
         if (version != VERSION) {
-            throw new IllegalArgumentException(
-                    "a snapshot of version " + version + "; this program reads version " + VERSION + ": upgrade it");
+            throw new IllegalArgumentException("unsupported snapshot version " + version
+                    + "; this program reads version " + VERSION + " and must be upgraded");
         }
     }
 
@@ -140,7 +140,7 @@ record StateSnapshot(
     private static CompletedRequest toCompletedRequest(IdempotencyTable table, IdempotencyTable.RequestKey key) {
         IdempotencyTable.StoredOutcome entry = table.outcomes().get(key);
         if (entry == null) {
-            throw new IllegalStateException("the request table lost " + key);
+            throw new IllegalStateException("request table has no entry for " + key);
         }
         return new CompletedRequest(key, entry.fingerprint(), entry.outcome(), entry.time());
     }

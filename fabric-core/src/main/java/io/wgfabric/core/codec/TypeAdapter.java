@@ -123,7 +123,7 @@ abstract class TypeAdapter {
 
     private static void require(JsonParser in, boolean condition, String expected) {
         if (!condition) {
-            throw new StreamReadException(in, "expected " + expected + ", not " + in.currentToken());
+            throw new StreamReadException(in, "expected " + expected + ", but got " + in.currentToken());
         }
     }
 
@@ -150,7 +150,7 @@ abstract class TypeAdapter {
 
         @Override
         Object read(JsonParser in) {
-            require(in, in.currentToken() == JsonToken.VALUE_NUMBER_INT, "a whole number");
+            require(in, in.currentToken() == JsonToken.VALUE_NUMBER_INT, "an integer");
             if (isInt) {
                 return in.getIntValue();
             }
@@ -209,7 +209,7 @@ abstract class TypeAdapter {
 
         @Override
         Object read(JsonParser in) {
-            require(in, in.currentToken() == JsonToken.VALUE_STRING, "a text");
+            require(in, in.currentToken() == JsonToken.VALUE_STRING, "a string");
             return create(in, () -> format.parse().apply(in.getString()));
         }
 
@@ -228,13 +228,13 @@ abstract class TypeAdapter {
 
         @Override
         Object read(JsonParser in) {
-            require(in, in.currentToken() == JsonToken.VALUE_STRING, "a text");
+            require(in, in.currentToken() == JsonToken.VALUE_STRING, "a string");
             for (Object constant : constants) {
                 if (constant.toString().equals(in.getString())) {
                     return constant;
                 }
             }
-            throw new StreamReadException(in, "there is no " + in.getString());
+            throw new StreamReadException(in, "unknown enum constant " + in.getString());
         }
 
         @Override
@@ -268,7 +268,7 @@ abstract class TypeAdapter {
 
         @Override
         Object read(JsonParser in) {
-            require(in, in.currentToken() == JsonToken.START_ARRAY, "a list");
+            require(in, in.currentToken() == JsonToken.START_ARRAY, "an array");
             Collection<Object> values = collectionFactory == null ? new ArrayList<>() : collectionFactory.create();
             while (in.nextToken() != JsonToken.END_ARRAY) {
                 values.add(element.read(in));
@@ -311,7 +311,7 @@ abstract class TypeAdapter {
                 constructor = type.getDeclaredConstructor(types);
                 constructor.setAccessible(true);
             } catch (NoSuchFieldException | NoSuchMethodException e) {
-                throw new IllegalStateException("every record has these", e);
+                throw new IllegalStateException("record is missing a component field or its canonical constructor", e);
             }
         }
 
@@ -328,14 +328,14 @@ abstract class TypeAdapter {
                     continue;
                 }
                 if (index == null || seen[index]) {
-                    throw new StreamReadException(in, "unknown, or there twice: '" + name + "'");
+                    throw new StreamReadException(in, "unknown or duplicate field '" + name + "'");
                 }
                 seen[index] = true;
                 if (in.nextToken() != JsonToken.VALUE_NULL) {
                     values[index] = adapters[index].read(in);
                 }
             }
-            require(in, in.currentToken() == JsonToken.END_OBJECT, "the end of an object");
+            require(in, in.currentToken() == JsonToken.END_OBJECT, "the end of the object");
             for (int i = 0; i < components.length; i++) {
                 require(
                         in,
@@ -347,7 +347,7 @@ abstract class TypeAdapter {
             } catch (InvocationTargetException e) {
                 throw new StreamReadException(in, String.valueOf(e.getCause()), e.getCause());
             } catch (ReflectiveOperationException e) {
-                throw new IllegalStateException("a record can be made", e);
+                throw new IllegalStateException("cannot instantiate record", e);
             }
         }
 
@@ -368,7 +368,7 @@ abstract class TypeAdapter {
             try {
                 return fields[index].get(value);
             } catch (IllegalAccessException e) {
-                throw new IllegalStateException("the fields of a record can be read", e);
+                throw new IllegalStateException("cannot access record field", e);
             }
         }
     }

@@ -117,7 +117,7 @@ public final class CertificateAuthority {
                     Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.digitalSignature));
             addKeyIdentifiers(builder, subject, issuer);
         } catch (CertIOException e) {
-            throw new CryptoException("the authority's certificate cannot be made", e);
+            throw new CryptoException("cannot create the CA certificate", e);
         }
         return sign(builder, signer);
     }
@@ -136,7 +136,8 @@ public final class CertificateAuthority {
                         Extension.authorityKeyIdentifier, false, identifiers.createAuthorityKeyIdentifier(issuer));
             }
         } catch (NoSuchAlgorithmException e) {
-            throw new CryptoException("this Java has no SHA-1, by which keys are named in certificates", e);
+            throw new CryptoException(
+                    "this Java runtime does not support SHA-1, which certificate key identifiers require", e);
         }
     }
 
@@ -169,7 +170,7 @@ public final class CertificateAuthority {
                 new GeneralName(GeneralName.dNSName, identity.node().text())
             }));
         } catch (CertIOException e) {
-            throw new CryptoException("the node's certificate cannot be made", e);
+            throw new CryptoException("cannot create the node certificate", e);
         }
         return signEncoded(builder, key);
     }
@@ -188,7 +189,7 @@ public final class CertificateAuthority {
                     new GeneralNames(new GeneralName(
                             GeneralName.uniformResourceIdentifier, netmapSignerUri(cluster, generation))));
         } catch (CertIOException e) {
-            throw new CryptoException("the signer's certificate cannot be made", e);
+            throw new CryptoException("cannot create the netmap signer certificate", e);
         }
         return sign(builder, key);
     }
@@ -238,7 +239,7 @@ public final class CertificateAuthority {
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
             addKeyIdentifiers(builder, subject, certificate.getPublicKey());
         } catch (CertIOException e) {
-            throw new CryptoException("the certificate cannot be made", e);
+            throw new CryptoException("cannot create the certificate", e);
         }
         return builder;
     }
@@ -250,7 +251,7 @@ public final class CertificateAuthority {
      */
     public static PublicKey verifyCsr(Bytes csr) {
         if (csr.length() > Certificates.MAX_BYTES) {
-            throw new CryptoException("a certification request has at most " + Certificates.MAX_BYTES + " bytes");
+            throw new CryptoException("CSR must be at most " + Certificates.MAX_BYTES + " bytes");
         }
         try {
             PKCS10CertificationRequest parsed = new PKCS10CertificationRequest(csr.toArray());
@@ -260,15 +261,14 @@ public final class CertificateAuthority {
             boolean p256 = subject instanceof ECPublicKey ec
                     && ec.getParams().getCurve().getField().getFieldSize() == 256;
             if (!p256 || !isSignedBy(parsed, subject)) {
-                throw new CryptoException(
-                        "the certification request is not one for a P-256 key, signed by that key with SHA-256");
+                throw new CryptoException("CSR must be for a P-256 key and be signed by that key with SHA-256");
             }
             return subject;
         } catch (CryptoException e) {
             throw e;
         } catch (IOException | GeneralSecurityException | RuntimeException e) {
             // The JDK and BouncyCastle throw undocumented exceptions for some malformed keys.
-            throw new CryptoException("not a certification request", e);
+            throw new CryptoException("malformed CSR", e);
         }
     }
 
@@ -291,7 +291,7 @@ public final class CertificateAuthority {
             return Bytes.of(
                     builder.build(new EcdsaSigner(Signatures.ecdsa(), key)).getEncoded());
         } catch (GeneralSecurityException | IOException e) {
-            throw new CryptoException("the certificate cannot be signed", e);
+            throw new CryptoException("cannot sign the certificate", e);
         }
     }
 

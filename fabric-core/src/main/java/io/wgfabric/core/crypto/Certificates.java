@@ -26,14 +26,14 @@ public final class Certificates {
     /** @throws CryptoException if the bytes are not a DER-encoded X.509 certificate */
     public static X509Certificate decode(Bytes der) {
         if (der.length() > MAX_BYTES) {
-            throw new CryptoException("a certificate has at most " + MAX_BYTES + " bytes");
+            throw new CryptoException("certificate must be at most " + MAX_BYTES + " bytes");
         }
         try {
             return (X509Certificate) CertificateFactory.getInstance("X.509")
                     .generateCertificate(new ByteArrayInputStream(der.toArray()));
         } catch (CertificateException | RuntimeException e) {
             // The JDK throws undocumented exceptions for some keys, such as an empty Ed25519 key.
-            throw new CryptoException("not a certificate", e);
+            throw new CryptoException("malformed certificate", e);
         }
     }
 
@@ -41,7 +41,7 @@ public final class Certificates {
         try {
             return Bytes.of(certificate.getEncoded());
         } catch (CertificateException e) {
-            throw new CryptoException("the certificate cannot be encoded", e);
+            throw new CryptoException("cannot encode the certificate", e);
         }
     }
 
@@ -70,7 +70,7 @@ public final class Certificates {
                     .build(new EcdsaSigner(Signature.getInstance(Signatures.ECDSA), keyPair.getPrivate()))
                     .getEncoded());
         } catch (GeneralSecurityException | IOException e) {
-            throw new CryptoException("the certification request cannot be made", e);
+            throw new CryptoException("cannot create the CSR", e);
         }
     }
 }

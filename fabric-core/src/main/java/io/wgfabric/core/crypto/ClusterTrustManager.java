@@ -91,9 +91,9 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
     private NodeIdentity identify(X509Certificate certificate) throws CertificateException {
         NodeIdentity identity = NodeIdentity.of(certificate)
                 .filter(candidate -> candidate.cluster().equals(cluster))
-                .orElseThrow(() -> new CertificateException("the certificate names no node of this cluster"));
+                .orElseThrow(() -> new CertificateException("certificate does not identify a node of this cluster"));
         if (!identityFilter.test(identity)) {
-            throw new CertificateException("node " + identity.node() + " is not admitted here");
+            throw new CertificateException("node " + identity.node() + " is not allowed to connect");
         }
         return identity;
     }
@@ -103,12 +103,12 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
         Instant now = clock.instant();
         Instant notAfter = certificate.getNotAfter().toInstant();
         if (now.isAfter(notAfter)) {
-            throw new CertificateExpiredException("the certificate expired at " + notAfter);
+            throw new CertificateExpiredException("certificate expired at " + notAfter);
         }
         Instant notBefore = certificate.getNotBefore().toInstant();
         if (now.isBefore(notBefore)) {
             throw new CertificateNotYetValidException(
-                    "the certificate is valid from " + notBefore + " on; is the clock of this machine right?");
+                    "certificate is not valid until " + notBefore + "; check this host's clock");
         }
     }
 
@@ -127,7 +127,7 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
     private NodeIdentity verifyLeaf(X509Certificate certificate) throws CertificateException {
         Set<String> critical = certificate.getCriticalExtensionOIDs();
         if (critical == null || certificate.getBasicConstraints() >= 0) {
-            throw new CertificateException("an authority's certificate is no node's");
+            throw new CertificateException("a CA certificate cannot be used as a node certificate");
         }
         return identify(certificate);
     }

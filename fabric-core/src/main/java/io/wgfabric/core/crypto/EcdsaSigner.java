@@ -42,7 +42,7 @@ final class EcdsaSigner implements ContentSigner {
             signature.update(content.toByteArray());
             return signature.sign();
         } catch (SignatureException e) {
-            throw new CryptoException("this key cannot sign", e);
+            throw new CryptoException("cannot sign with this private key", e);
         }
     }
 }

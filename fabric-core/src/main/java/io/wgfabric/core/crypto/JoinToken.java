@@ -114,7 +114,7 @@ public record JoinToken(
     }
 
     static CryptoException malformed(@Nullable Exception cause) {
-        String message = "this is not a join token; paste the whole token that 'fabric token create' printed";
+        String message = "invalid join token; paste the entire token printed by 'fabric token create'";
         return cause == null ? new CryptoException(message) : new CryptoException(message, cause);
     }
 
@@ -134,11 +134,11 @@ public record JoinToken(
                 || managers.stream().anyMatch(Objects::isNull)
                 || notBefore == null
                 || expires == null) {
-            throw new IllegalArgumentException("a claim is missing");
+            throw new IllegalArgumentException("join token has a missing or invalid claim");
         }
         Bytes pinBytes = Bytes.parseHex(pin);
         if (pinBytes.length() != 32) {
-            throw new IllegalArgumentException("a pin has 32 bytes");
+            throw new IllegalArgumentException("CA pin must be 32 bytes");
         }
         return new JoinToken(
                 new ClusterId(claims.getIssuer()),
@@ -155,7 +155,7 @@ public record JoinToken(
         try {
             return Instant.ofEpochSecond(date.getValue());
         } catch (DateTimeException e) {
-            throw new IllegalArgumentException("no such time", e);
+            throw new IllegalArgumentException("timestamp is out of range", e);
         }
     }
 

@@ -73,7 +73,7 @@ public final class JoinTokenCodec {
         try {
             return jws.getCompactSerialization();
         } catch (JoseException e) {
-            throw new CryptoException("the token cannot be signed", e);
+            throw new CryptoException("cannot sign the join token", e);
         }
     }
 
@@ -99,8 +99,8 @@ public final class JoinTokenCodec {
         if (!unverified.cluster().equals(cluster)) {
             return invalid(
                     Reason.TOKEN_WRONG_CLUSTER,
-                    "this token is for cluster " + unverified.cluster() + ", and this is " + cluster
-                            + "; ask this cluster's operator for one");
+                    "join token is for cluster " + unverified.cluster() + ", but this is cluster " + cluster
+                            + "; request a token from this cluster's operator");
         }
         for (JwtConsumer consumer : consumers) {
             try {
@@ -113,7 +113,8 @@ public final class JoinTokenCodec {
         }
         return invalid(
                 Reason.TOKEN_MALFORMED,
-                "this token was not signed by this cluster, or was altered, or its key was retired; ask for a new one");
+                "join token was modified, was not signed by this cluster,"
+                        + " or its signing key was retired; request a new token");
     }
 
     private static Verification invalid(Reason reason, String message) {

@@ -21,7 +21,7 @@ public final class KeyPairs {
             generator.initialize(new ECGenParameterSpec("secp256r1"), new SecureRandom());
             return generator.generateKeyPair();
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("this Java runtime cannot make a P-256 key", e);
+            throw new CryptoException("this Java runtime cannot generate P-256 keys", e);
         }
     }
 
@@ -29,7 +29,7 @@ public final class KeyPairs {
         try {
             return KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("this Java runtime cannot make an Ed25519 key", e);
+            throw new CryptoException("this Java runtime cannot generate Ed25519 keys", e);
         }
     }
 
@@ -38,7 +38,7 @@ public final class KeyPairs {
         try {
             return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("not a private key of " + algorithm, e);
+            throw new CryptoException("invalid " + algorithm + " private key", e);
         }
     }
 
@@ -47,7 +47,7 @@ public final class KeyPairs {
         try {
             return KeyFactory.getInstance(algorithm).generatePublic(new X509EncodedKeySpec(spki));
         } catch (GeneralSecurityException | IndexOutOfBoundsException e) {
-            throw new CryptoException("not a public key of " + algorithm, e);
+            throw new CryptoException("invalid " + algorithm + " public key", e);
         }
     }
 }

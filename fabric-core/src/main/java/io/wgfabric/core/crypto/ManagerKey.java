@@ -40,12 +40,12 @@ public final class ManagerKey {
      */
     public static ManagerKey of(byte[] secret) {
         if (secret.length != SECRET_BYTES) {
-            throw new CryptoException("a manager's private key has " + SECRET_BYTES + " bytes");
+            throw new CryptoException("manager private key must be " + SECRET_BYTES + " bytes");
         }
         try {
             return new ManagerKey(suite().deserializePrivateKey(secret, null));
         } catch (RuntimeException e) {
-            throw new CryptoException("not a private key of P-256", e);
+            throw new CryptoException("invalid P-256 private key", e);
         }
     }
 
@@ -80,7 +80,7 @@ public final class ManagerKey {
             System.arraycopy(ciphertext, 0, out, 1 + point.length, ciphertext.length);
             return Bytes.of(out);
         } catch (InvalidCipherTextException | RuntimeException e) {
-            throw new CryptoException("nothing can be encrypted to this public key: it is no point of P-256", e);
+            throw new CryptoException("cannot wrap the key: the recipient's public key is not a P-256 point", e);
         }
     }
 
@@ -92,14 +92,14 @@ public final class ManagerKey {
     public byte[] unwrap(String purpose, Bytes wrapped) {
         byte[] in = wrapped.toArray();
         if (in.length <= 1 + ManagerServices.KEY_BYTES || in[0] != VERSION) {
-            throw new CryptoException("the wrapped key is damaged");
+            throw new CryptoException("wrapped key is corrupt");
         }
         byte[] point = Arrays.copyOfRange(in, 1, 1 + ManagerServices.KEY_BYTES);
         byte[] ciphertext = Arrays.copyOfRange(in, 1 + ManagerServices.KEY_BYTES, in.length);
         try {
             return suite().setupBaseR(point, keyPair, info(purpose)).open(new byte[0], ciphertext);
         } catch (InvalidCipherTextException | RuntimeException e) {
-            throw new CryptoException("the wrapped key is not for this manager, or was altered", e);
+            throw new CryptoException("wrapped key is for another manager or was modified", e);
         }
     }
 

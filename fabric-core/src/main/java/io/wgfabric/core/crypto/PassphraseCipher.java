@@ -49,7 +49,7 @@ public final class PassphraseCipher {
         /** @throws CryptoException if a field is missing or out of range */
         void validate() {
             if (salt == null || nonce == null || ciphertext == null) {
-                throw new CryptoException("the key file is damaged: a part of it is missing");
+                throw new CryptoException("key file is corrupt: a field is missing");
             }
             boolean valid = salt.length >= SALT_BYTES
                     && salt.length <= MAX_SALT_BYTES
@@ -62,8 +62,8 @@ public final class PassphraseCipher {
                     && nonce.length == NONCE_BYTES
                     && ciphertext.length >= TAG_BITS / 8;
             if (!valid) {
-                throw new CryptoException("the key file asks for more than " + MAX_MEMORY_KIB / 1024 + " MiB or "
-                        + MAX_ITERATIONS + " passes of Argon2id, or is damaged");
+                throw new CryptoException("key file is corrupt or exceeds the Argon2id limits of "
+                        + MAX_MEMORY_KIB / 1024 + " MiB and " + MAX_ITERATIONS + " passes");
             }
         }
     }
@@ -101,7 +101,7 @@ public final class PassphraseCipher {
     public static PassphraseCipher create(byte[] passphrase) {
         if (passphrase.length < MIN_PASSPHRASE_BYTES || passphrase.length > MAX_PASSPHRASE_BYTES) {
             throw new CryptoException(
-                    "a passphrase has " + MIN_PASSPHRASE_BYTES + " to " + MAX_PASSPHRASE_BYTES + " bytes");
+                    "passphrase must be " + MIN_PASSPHRASE_BYTES + " to " + MAX_PASSPHRASE_BYTES + " bytes");
         }
         byte[] salt = new byte[SALT_BYTES];
         new SecureRandom().nextBytes(salt);
@@ -126,7 +126,7 @@ public final class PassphraseCipher {
             return new EncryptedSecret(
                     salt, memoryKib, iterations, parallelism, nonce, crypt(Cipher.ENCRYPT_MODE, nonce, secret));
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("this Java runtime cannot encrypt with AES-GCM", e);
+            throw new CryptoException("this Java runtime does not support AES-GCM", e);
         }
     }
 
@@ -158,6 +158,6 @@ public final class PassphraseCipher {
 
     @Override
     public String toString() {
-        return "PassphraseLock";
+        return "PassphraseCipher";
     }
 }

@@ -35,8 +35,8 @@ public final class PinnedTrustManager extends X509ExtendedTrustManager {
 
     private void check(X509Certificate[] chain) throws CertificateException {
         X509Certificate pinned = CaPin.find(pin, Arrays.asList(chain))
-                .orElseThrow(
-                        () -> new CertificateException("the server is not of the cluster that this token belongs to"));
+                .orElseThrow(() -> new CertificateException(
+                        "server's CA does not match the join token; it belongs to a different cluster"));
         new ClusterTrustManager(pinned, cluster, identity -> identity.role() == Role.MGMT, clock)
                 .checkServerTrusted(chain, "UNKNOWN");
         pinnedCa = pinned;
@@ -62,18 +62,18 @@ public final class PinnedTrustManager extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        throw new CertificateException("only servers are checked against a pin");
+        throw new CertificateException("CA pinning cannot verify client certificates");
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        throw new CertificateException("only servers are checked against a pin");
+        throw new CertificateException("CA pinning cannot verify client certificates");
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        throw new CertificateException("only servers are checked against a pin");
+        throw new CertificateException("CA pinning cannot verify client certificates");
     }
 
     @Override

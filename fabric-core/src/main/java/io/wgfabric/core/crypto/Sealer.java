@@ -32,7 +32,7 @@ public final class Sealer {
     /** @param key the 32-byte sealing key, which is copied */
     public Sealer(byte[] key) {
         if (key.length != KEY_BYTES) {
-            throw new CryptoException("a sealing key has " + KEY_BYTES + " bytes");
+            throw new CryptoException("sealing key must be " + KEY_BYTES + " bytes");
         }
         this.key = new SecretKeySpec(key, "AES");
     }
@@ -84,7 +84,7 @@ public final class Sealer {
     public byte[] unseal(String name, Bytes sealed) {
         byte[] in = sealed.toArray();
         if (in.length < 1 + NONCE_BYTES + TAG_BITS / 8 || in[0] != VERSION) {
-            throw new CryptoException("the sealed secret '" + name + "' is damaged");
+            throw new CryptoException("sealed secret '" + name + "' is corrupt");
         }
         byte[] nonce = Arrays.copyOfRange(in, 1, 1 + NONCE_BYTES);
         return crypt(Cipher.DECRYPT_MODE, nonce, name, Arrays.copyOfRange(in, 1 + NONCE_BYTES, in.length));
@@ -97,8 +97,7 @@ public final class Sealer {
             cipher.updateAAD(name.getBytes(StandardCharsets.UTF_8));
             return cipher.doFinal(input);
         } catch (GeneralSecurityException e) {
-            throw new CryptoException(
-                    "the secret '" + name + "' cannot be opened: this is not the sealing key of this cluster", e);
+            throw new CryptoException("cannot unseal secret '" + name + "': wrong sealing key for this cluster", e);
         }
     }
 

@@ -80,7 +80,7 @@ public final class Signatures {
         try {
             return Signature.getInstance(ED25519, provider(length));
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("this Java runtime has no Ed25519", e);
+            throw new CryptoException("this Java runtime does not support Ed25519", e);
         }
     }
 
@@ -137,7 +137,7 @@ public final class Signatures {
             try {
                 signer.init(forSigning, decoder.decode(key.getEncoded()));
             } catch (IOException | RuntimeException e) {
-                throw new InvalidKeyException("no key of this algorithm", e);
+                throw new InvalidKeyException("key is invalid for this signature algorithm", e);
             }
         }
 
@@ -177,7 +177,7 @@ public final class Signatures {
             try {
                 return signer.generateSignature();
             } catch (org.bouncycastle.crypto.CryptoException | RuntimeException e) {
-                throw new SignatureException("not signed", e);
+                throw new SignatureException("failed to generate signature", e);
             }
         }
 

@@ -54,7 +54,7 @@ public final class TlsContexts {
             context.init(keyManagers, new TrustManager[] {trustManager}, null);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("the TLS context cannot be made", e);
+            throw new CryptoException("cannot create the TLS context", e);
         }
     }
 }

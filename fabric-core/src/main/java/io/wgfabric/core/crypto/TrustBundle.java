@@ -52,11 +52,11 @@ public final class TrustBundle {
      */
     public static TrustBundle of(List<CaCertificate> entries) {
         if (entries.isEmpty() || entries.size() > 2) {
-            throw new CryptoException("a cluster has one authority, or two");
+            throw new CryptoException("trust bundle must contain one or two CAs");
         }
         if (entries.size() == 2
                 && Math.abs(entries.get(0).generation() - entries.get(1).generation()) != 1) {
-            throw new CryptoException("the second authority is not the next one");
+            throw new CryptoException("CAs in a trust bundle must have consecutive generations");
         }
         List<TrustAnchor> anchors = new ArrayList<>();
         for (CaCertificate ca : entries) {
@@ -66,7 +66,7 @@ public final class TrustBundle {
             boolean sameKey =
                     crossCertificate == null || crossCertificate.getPublicKey().equals(certificate.getPublicKey());
             if (certificate.getBasicConstraints() < 0 || !sameKey || ca.generation() < 1) {
-                throw new CryptoException("an authority's certificate is none");
+                throw new CryptoException("invalid CA certificate in trust bundle");
             }
             anchors.add(new TrustAnchor(ca.generation(), certificate, crossCertificate));
         }
@@ -94,7 +94,7 @@ public final class TrustBundle {
             }
         }
         if (trusted.isEmpty()) {
-            throw new CryptoException("none of the authorities that are named is believed here");
+            throw new CryptoException("none of the proposed CAs is trusted by this node");
         }
         return of(trusted);
     }
@@ -174,7 +174,7 @@ public final class TrustBundle {
      */
     public X509Certificate issuer(X509Certificate[] chain, Instant now) throws CertificateException {
         if (chain.length == 0 || chain.length > MAX_CHAIN_LENGTH) {
-            throw new CertificateException("a chain has 1 to " + MAX_CHAIN_LENGTH + " certificates");
+            throw new CertificateException("certificate chain must contain 1 to " + MAX_CHAIN_LENGTH + " certificates");
         }
         TrustAnchor anchor = issuerOf(chain[0]);
         if (anchor != null) {
@@ -183,7 +183,7 @@ public final class TrustBundle {
         if (chain.length > 1 && isValidCrossCertificate(chain[1], now) && isIssuedBy(chain[0], chain[1])) {
             return chain[1];
         }
-        throw new CertificateException("the certificate is not from this cluster's authority");
+        throw new CertificateException("certificate was not issued by this cluster's CA");
     }
 
     /**
@@ -225,6 +225,6 @@ public final class TrustBundle {
 
     @Override
     public String toString() {
-        return "Authorities" + generations().boxed().toList();
+        return "TrustBundle" + generations().boxed().toList();
     }
 }

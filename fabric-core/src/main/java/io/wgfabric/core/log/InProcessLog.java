@@ -28,11 +28,11 @@ public final class InProcessLog implements ReplicatedLog {
     @Override
     public synchronized CompletionStage<byte[]> append(byte[] command, Duration timeout) {
         if (closed || replica == null) {
-            return CompletableFuture.failedFuture(new LogException(Outcome.NOT_APPLIED, "the log is closed"));
+            return CompletableFuture.failedFuture(new LogException(Outcome.NOT_APPLIED, "log is closed"));
         }
         if (command.length > MAX_COMMAND_BYTES) {
             return CompletableFuture.failedFuture(
-                    new LogException(Outcome.NOT_APPLIED, "a command has at most " + MAX_COMMAND_BYTES + " bytes"));
+                    new LogException(Outcome.NOT_APPLIED, "command must be at most " + MAX_COMMAND_BYTES + " bytes"));
         }
         try {
             index++;
@@ -40,7 +40,7 @@ public final class InProcessLog implements ReplicatedLog {
         } catch (RuntimeException e) {
             closed = true;
             replica.onHalt(e);
-            return CompletableFuture.failedFuture(new LogException(Outcome.UNKNOWN, "the replica stopped", e));
+            return CompletableFuture.failedFuture(new LogException(Outcome.UNKNOWN, "replica has halted", e));
         }
     }
 
@@ -74,7 +74,7 @@ public final class InProcessLog implements ReplicatedLog {
 
     private static CompletionStage<Void> rejectMembershipChange() {
         return CompletableFuture.failedFuture(
-                new LogException(Outcome.NOT_APPLIED, "a log within one process has one member"));
+                new LogException(Outcome.NOT_APPLIED, "cannot change the membership of an in-process log"));
     }
 
     @Override

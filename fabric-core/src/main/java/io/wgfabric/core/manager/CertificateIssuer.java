@@ -44,7 +44,7 @@ public final class CertificateIssuer {
             throw invalid(String.valueOf(e.getMessage()));
         }
         if (!MessageDigest.isEqual(subject.getEncoded(), currentKey.getEncoded())) {
-            throw invalid("a certificate is renewed for the key that it is for; a node with another key joins again");
+            throw invalid("CSR must use the key of the current certificate; to change the key, join the node again");
         }
         return new CertificateResponse(
                 Certificates.encode(issue(keyring, node, subject, clock)),

@@ -128,7 +128,7 @@ public final class ClusterKeyring {
             Supplier<FabricView> views, Function<FabricView, Sealer> sealers, Duration nodeCertLifetime) {
         FabricView view = views.get();
         Sealer sealer = sealers.apply(view);
-        Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("there is no cluster yet"));
+        Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"));
         TrustState trust = loadTrust(view);
         return new ClusterKeyring(
                 cluster.id(),
@@ -185,7 +185,7 @@ public final class ClusterKeyring {
                     current = unsealKeys(cluster, loadTrust(view), nodeCertLifetime, view, sealers.apply(view));
                     unsealed = current;
                 } catch (CryptoException e) {
-                    LOGGER.log(Level.WARNING, "the newest signing keys cannot be opened: {0}", e.getMessage());
+                    LOGGER.log(Level.WARNING, "Cannot unseal the latest signing keys: {0}", e.getMessage());
                 }
             }
             return current;
@@ -199,12 +199,13 @@ public final class ClusterKeyring {
     }
 
     private static Bytes publicKey(FabricView view, String name) {
-        return view.publicKey(name).orElseThrow(() -> new CryptoException("the state has no key '" + name + "'"));
+        return view.publicKey(name)
+                .orElseThrow(() -> new CryptoException("public key '" + name + "' not found in the cluster state"));
     }
 
     private static PrivateKey privateKey(FabricView view, Sealer sealer, String name, String algorithm) {
         Bytes sealed = view.sealedSecret(name)
-                .orElseThrow(() -> new CryptoException("the state has no secret '" + name + "'"));
+                .orElseThrow(() -> new CryptoException("secret '" + name + "' not found in the cluster state"));
         byte[] plaintext = sealer.unseal(name, sealed);
         try {
             return KeyPairs.decodePrivate(algorithm, plaintext);

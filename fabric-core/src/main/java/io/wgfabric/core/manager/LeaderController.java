@@ -354,9 +354,14 @@ public final class LeaderController {
     private static CompletionStage<?> logVoterChange(String action, String voter, CompletionStage<Void> change) {
         return change.whenComplete((done, failure) -> {
             if (failure == null) {
-                LOGGER.log(Level.INFO, "quorum changed: {0} {1}", action, voter);
+                LOGGER.log(Level.INFO, "Raft voter change completed: {0} {1}", action, voter);
             } else {
-                LOGGER.log(Level.DEBUG, "quorum not changed yet: {0} {1}: {2}", action, voter, failure.getMessage());
+                LOGGER.log(
+                        Level.DEBUG,
+                        "Raft voter change failed and will be retried: {0} {1}: {2}",
+                        action,
+                        voter,
+                        failure.getMessage());
             }
         });
     }
@@ -415,7 +420,8 @@ public final class LeaderController {
         }
         LOGGER.log(
                 Level.WARNING,
-                "{0} did not follow a rotation of keys in {1} s: nobody waits for them before they do",
+                "Nodes {0} did not converge within {1} s of a key rotation"
+                        + " phase; skipping them until they converge",
                 late,
                 PHASE_TIMEOUT.toSeconds());
         return stragglers.addAll(late);
@@ -459,7 +465,7 @@ public final class LeaderController {
                     if (outcome instanceof Outcome.Accepted && !unconverged.isEmpty()) {
                         LOGGER.log(
                                 Level.INFO,
-                                "the rotation of {0} left {1} without waiting for {2}",
+                                "Key rotation of node {0} advanced past phase {1} without waiting for {2}",
                                 node.id(),
                                 rotation.phase(),
                                 unconverged);
@@ -471,7 +477,7 @@ public final class LeaderController {
         return fabric.submit(Actor.system("conductor"), new RequestId(request), command)
                 .whenComplete((outcome, failure) -> {
                     if (failure != null) {
-                        LOGGER.log(Level.DEBUG, "not decided yet: {0}: {1}", request, failure.getMessage());
+                        LOGGER.log(Level.DEBUG, "Command {0} was not committed: {1}", request, failure.getMessage());
                     } else if (outcome instanceof Outcome.Rejected rejected) {
                         LOGGER.log(
                                 Level.DEBUG,

@@ -87,8 +87,9 @@ public final class PresharedKeyIssuer {
      */
     public PresharedKeyResponse issue(NodeId self, PresharedKeyRequest request) {
         FabricView view = fabric.view();
-        ClusterId cluster =
-                view.cluster().map(Cluster::id).orElseThrow(() -> new CryptoException("there is no cluster yet"));
+        ClusterId cluster = view.cluster()
+                .map(Cluster::id)
+                .orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"));
         Map<Integer, byte[]> secrets = unsealSecrets(view, request);
         List<IssuedKey> issued = new ArrayList<>();
         for (PeerPair pair : request.pairs()) {

@@ -63,7 +63,7 @@ public final class SealingKeyRotation {
 
     private RotateSealingKey command(FabricView view) {
         ClusterId cluster = view.cluster()
-                .orElseThrow(() -> new CryptoException("there is no cluster yet"))
+                .orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"))
                 .id();
         int generation = view.sealingKeyState().generation() + 1;
         byte[] oldKey = sealingKey.apply(view).toArray();

@@ -113,7 +113,7 @@ public final class SigningKeyRotation {
         CertificateAuthority next = CertificateAuthority.create(keyring.cluster(), keyPair, now);
         int signerGeneration = view.signingKeyGenerations(SigningKeyType.CONFIG).used();
         Bytes signer = view.publicKey(SigningKeyHandler.keyName(SigningKeyType.CONFIG, signerGeneration))
-                .orElseThrow(() -> new CryptoException("the state has no key that signs configurations"));
+                .orElseThrow(() -> new CryptoException("netmap signing key not found in the cluster state"));
         return new RotateSigningKey(
                 SigningKeyType.AUTHORITY,
                 generation,
@@ -135,7 +135,7 @@ public final class SigningKeyRotation {
         Bytes activeCertificate = Netmap.caCertificates(view).get(0).certificate();
         if (!Certificates.encode(ca.certificate()).equals(activeCertificate)) {
             throw new RejectedException(new Rejection(
-                    Reason.SEALING_OUTDATED, "this manager cannot open the newest authority's key yet; ask again"));
+                    Reason.SEALING_OUTDATED, "this manager cannot unseal the latest CA key yet; retry the request"));
         }
         return ca;
     }

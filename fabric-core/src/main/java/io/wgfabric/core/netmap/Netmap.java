@@ -393,7 +393,7 @@ public record Netmap(
      * @throws CryptoException if the cluster is not bootstrapped or a certificate is missing
      */
     public static List<CaCertificate> caCertificates(FabricView view) {
-        Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("there is no cluster yet"));
+        Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"));
         SigningKeyGenerations keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
         CaCertificate oldest = new CaCertificate(keys.oldest(), cluster.caCertificate(), null);
         if (keys.isStable()) {
@@ -408,7 +408,7 @@ public record Netmap(
 
     private static Bytes certificate(FabricView view, String name) {
         return view.publicKey(name)
-                .orElseThrow(() -> new CryptoException("the state has no certificate '" + name + "'"));
+                .orElseThrow(() -> new CryptoException("certificate '" + name + "' not found in the cluster state"));
     }
 
     /** Returns the state version, which orders netmaps. */

@@ -39,7 +39,7 @@ public record NetmapDelta(
         Objects.requireNonNull(digest);
         var unused = new StateVersion(epoch, revision); // validates the epoch and revision
         if (!previous.isBefore(revision)) {
-            throw new IllegalArgumentException("a delta leads to a later revision");
+            throw new IllegalArgumentException("netmap delta must advance the revision");
         }
         // Empty lists are omitted from the JSON.
         changed = changed == null || changed.isEmpty() ? null : List.copyOf(changed);

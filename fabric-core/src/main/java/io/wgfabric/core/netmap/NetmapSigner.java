@@ -72,7 +72,7 @@ public final class NetmapSigner {
             signature.update(input.getBytes(StandardCharsets.US_ASCII));
             return input + "." + BASE64.encodeToString(signature.sign());
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("the configuration cannot be signed", e);
+            throw new CryptoException("cannot sign the netmap", e);
         }
     }
 

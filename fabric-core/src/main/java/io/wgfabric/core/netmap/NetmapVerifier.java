@@ -67,7 +67,7 @@ public final class NetmapVerifier {
                 verified = applyDelta(verified, delta, minSignerGeneration);
             }
         } catch (NetmapGapException e) {
-            throw new CryptoException("the parts of the configuration do not belong together", e);
+            throw new CryptoException("netmap deltas do not apply to their base netmap", e);
         }
         return verified;
     }
@@ -121,87 +121,88 @@ public final class NetmapVerifier {
             signer.checkValidity(Date.from(clock.instant()));
             requireNotRetired(base.generation(), minSignerGeneration);
             if (!signed.isSignedBy(signer.getPublicKey(), base.header())) {
-                throw new CryptoException("the delta was altered or forged, or is another signer's: its signature is"
-                        + " not that of " + base.signer());
+                throw new CryptoException(
+                        "netmap delta was altered or forged, or has a different signer: signature does not match "
+                                + base.signer());
             }
             return applyVerified(base, RecordCodec.read(signed.payload(), NetmapDelta.class));
         } catch (CryptoException | NetmapGapException e) {
             throw e;
         } catch (GeneralSecurityException | RuntimeException e) {
-            throw new CryptoException("the delta cannot be verified", e);
+            throw new CryptoException("cannot verify the netmap delta", e);
         }
     }
 
     private VerifiedNetmap applyVerified(VerifiedNetmap base, NetmapDelta delta) {
         Netmap current = base.netmap();
         if (!delta.cluster().equals(cluster)) {
-            throw new CryptoException("the delta is of cluster " + delta.cluster());
+            throw new CryptoException("netmap delta is for a different cluster: " + delta.cluster());
         }
         if (!current.stateVersion().isBefore(delta.stateVersion())) {
-            throw new CryptoException("the delta to " + delta.stateVersion() + " leads to nothing newer than "
-                    + current.stateVersion() + ": it was sent late, or is replayed");
+            throw new CryptoException("netmap delta to " + delta.stateVersion() + " is not newer than "
+                    + current.stateVersion() + ": it was delayed or replayed");
         }
         Netmap header = delta.header();
         if (header != null && !header.trustFields().equals(current.trustFields())) {
-            throw new CryptoException("the delta changes who is believed, which a full configuration alone may");
+            throw new CryptoException("netmap delta changes the trust settings, which requires a full netmap");
         }
         if (delta.epoch() != current.epoch() || current.revision().isBefore(delta.previous())) {
-            throw new NetmapGapException("the delta leads from revision " + delta.previous() + " to "
-                    + delta.stateVersion() + ", and the node has " + current.stateVersion());
+            throw new NetmapGapException("netmap delta goes from revision " + delta.previous() + " to "
+                    + delta.stateVersion() + ", but this node has " + current.stateVersion());
         }
         DigestedNetmap next = base.digested().apply(delta);
         if (!next.digest().equals(delta.digest())) {
-            throw new NetmapGapException("the delta to " + delta.stateVersion()
-                    + " is made for another configuration than this " + current.stateVersion());
+            throw new NetmapGapException("netmap delta to " + delta.stateVersion()
+                    + " does not apply to this node's netmap at " + current.stateVersion() + ": digest mismatch");
         }
         return base.with(next);
     }
 
     private static void requireNotRetired(int generation, int minSignerGeneration) {
         if (generation < minSignerGeneration) {
-            throw new CryptoException("the configuration is signed with key " + generation
-                    + ", which is retired: the oldest is " + minSignerGeneration);
+            throw new CryptoException("netmap is signed with retired key generation " + generation
+                    + "; the oldest trusted generation is " + minSignerGeneration);
         }
     }
 
     private VerifiedNetmap verifyFull(String compact, int minSignerGeneration) {
         if (compact.length() > MAX_LENGTH) {
-            throw new CryptoException("the configuration is larger than " + MAX_LENGTH + " characters");
+            throw new CryptoException("netmap is larger than " + MAX_LENGTH + " characters");
         }
         try {
             JsonWebSignature jws = new EdDsaJws();
             jws.setProviderContext(Signatures.joseContext(compact.length()));
             jws.setCompactSerialization(compact);
             if (!NetmapSigner.TYPE.equals(jws.getHeader("typ"))) {
-                throw new CryptoException("this is not a configuration");
+                throw new CryptoException("JWS is not a netmap: wrong 'typ' header");
             }
             List<X509Certificate> chain = jws.getCertificateChainHeaderValue();
             TrustBundle trusted = trustBundle.get();
             X509Certificate signer = verifySigner(chain, trusted);
             int generation = CertificateAuthority.netmapSignerGeneration(signer, cluster)
-                    .orElseThrow(() ->
-                            new CryptoException("the configuration is signed by a certificate that must not sign it"));
+                    .orElseThrow(() -> new CryptoException(
+                            "netmap is signed by a certificate that is not authorized to sign netmaps"));
             requireNotRetired(generation, minSignerGeneration);
             jws.setKey(signer.getPublicKey());
             if (!jws.verifySignature()) {
-                throw new CryptoException("the configuration was altered or forged: its signature is wrong");
+                throw new CryptoException("netmap was altered or forged: invalid signature");
             }
             Netmap netmap = RecordCodec.read(jws.getPayloadBytes(), Netmap.class);
             if (!netmap.cluster().equals(cluster)) {
-                throw new CryptoException("the configuration is of cluster " + netmap.cluster());
+                throw new CryptoException("netmap is for a different cluster: " + netmap.cluster());
             }
             if (netmap.minSignerGeneration() > generation) {
-                throw new CryptoException("the configuration retires the key that it is signed with");
+                throw new CryptoException("netmap retires its own signing key");
             }
             if (!chainsTo(chain, trustBundleAfter(netmap, trusted))) {
-                throw new CryptoException("the configuration retires the authority of who signed it");
+                throw new CryptoException("netmap retires the CA of its own signer");
             }
             return new VerifiedNetmap(DigestedNetmap.of(netmap), chain, generation);
         } catch (CryptoException e) {
             throw e;
         } catch (JoseException | GeneralSecurityException | RuntimeException e) {
             // jose4j does not validate the types of header values.
-            throw new CryptoException("the configuration cannot be verified", e);
+            throw new CryptoException("cannot verify the netmap", e);
         }
     }
 
@@ -210,7 +211,7 @@ public final class NetmapVerifier {
         @Override
         public JsonWebSignatureAlgorithm getAlgorithm() throws InvalidAlgorithmException {
             if (!AlgorithmIdentifiers.EDDSA.equals(getAlgorithmHeaderValue())) {
-                throw new InvalidAlgorithmException("a configuration is signed by EdDSA");
+                throw new InvalidAlgorithmException("netmap must be signed with EdDSA");
             }
             return new EdDsaAlgorithm();
         }
@@ -230,7 +231,7 @@ public final class NetmapVerifier {
     private X509Certificate verifySigner(List<X509Certificate> chain, TrustBundle trusted)
             throws GeneralSecurityException {
         if (chain == null || chain.isEmpty() || !chainsTo(chain, trusted)) {
-            throw new CryptoException("the configuration is not signed by this cluster");
+            throw new CryptoException("netmap is not signed by this cluster");
         }
         X509Certificate signer = chain.get(0);
         signer.checkValidity(Date.from(clock.instant()));

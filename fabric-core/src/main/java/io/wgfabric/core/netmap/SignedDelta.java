@@ -47,7 +47,7 @@ public record SignedDelta(String signature, String payload) {
                 || !line.endsWith(SUFFIX)
                 || line.length() <= PAYLOAD_OFFSET + SUFFIX.length()
                 || line.length() > NetmapVerifier.MAX_LENGTH) {
-            throw new CryptoException("this is no delta of a configuration");
+            throw new CryptoException("malformed netmap delta");
         }
         return new SignedDelta(
                 line.substring(PREFIX.length(), PREFIX.length() + SIGNATURE_LENGTH),
@@ -64,7 +64,7 @@ public record SignedDelta(String signature, String payload) {
         try {
             return ENCODER.encodeToString(MessageDigest.getInstance("SHA-256").digest(signer.getEncoded()));
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("the signer's certificate cannot be encoded", e);
+            throw new CryptoException("cannot encode the netmap signer certificate", e);
         }
     }
 
@@ -84,7 +84,7 @@ public record SignedDelta(String signature, String payload) {
             signature.update(input);
             return new SignedDelta(ENCODER.encodeToString(signature.sign()), payload);
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("the delta cannot be signed", e);
+            throw new CryptoException("cannot sign the netmap delta", e);
         }
     }
 
@@ -98,7 +98,7 @@ public record SignedDelta(String signature, String payload) {
         } catch (SignatureException | IllegalArgumentException e) {
             return false;
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("the delta cannot be verified", e);
+            throw new CryptoException("cannot verify the netmap delta", e);
         }
     }
 

@@ -177,13 +177,13 @@ public final class ClusterClock implements InstantSource {
         Duration skew = skew().orElse(Duration.ZERO);
         if (skew.abs().compareTo(MAX_SKEW) <= 0) {
             if (skewedCount >= SKEW_WARNING_THRESHOLD) {
-                LOGGER.log(Level.INFO, "the clock of this machine agrees with those of the other managers again");
+                LOGGER.log(Level.INFO, "The local clock is in sync with the other managers again");
             }
             skewedCount = 0;
         } else if (++skewedCount == SKEW_WARNING_THRESHOLD) {
             LOGGER.log(
                     Level.WARNING,
-                    "the clock of this machine is {0} s {1} those of the other managers; set it by NTP",
+                    "The local clock is {0} s {1} the other managers; synchronize it with NTP",
                     String.valueOf(skew.abs().toSeconds()),
                     skew.isNegative() ? "behind" : "ahead of");
         }
@@ -208,7 +208,7 @@ public final class ClusterClock implements InstantSource {
                 broadcast.accept(RecordCodec.write(new ClockMessage(wallClock.instant(), null)));
             }
         } catch (JacksonException | ArithmeticException e) {
-            LOGGER.log(Level.DEBUG, "{0} tells no time: {1}", sender, e.getMessage());
+            LOGGER.log(Level.DEBUG, "Ignoring a malformed clock message from {0}: {1}", sender, e.getMessage());
         }
         return true;
     }

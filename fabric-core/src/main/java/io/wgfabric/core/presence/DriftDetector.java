@@ -113,13 +113,13 @@ public final class DriftDetector {
         Optional<Bytes> expectedDigest =
                 upToDate ? Optional.of(digest) : sameEpoch ? published.digestAt(applied.revision()) : Optional.empty();
         if (expectedDigest.isPresent() && !expectedDigest.get().equals(digest)) {
-            recordMismatch(source, "it has another configuration of " + applied + " than this manager", now);
+            recordMismatch(source, "its netmap at " + applied + " differs from this manager's", now);
         } else if (!upToDate && applied.isBefore(expected)) {
-            recordMismatch(source, "it has " + applied + ", and should have " + expected + " by now", now);
+            recordMismatch(source, "its netmap is at " + applied + " but should be at " + expected, now);
         } else if (expectedDigest.isPresent()) {
             Mismatch resolved = mismatches.remove(source);
             if (resolved != null && resolved.reported()) {
-                LOGGER.log(Level.INFO, "node {0} has the right configuration again", node);
+                LOGGER.log(Level.INFO, "Netmap of node {0} matches the cluster state again", node);
             }
         }
     }
@@ -134,8 +134,8 @@ public final class DriftDetector {
             driftCount.increment();
             LOGGER.log(
                     Level.WARNING,
-                    "the configuration of node {0} is not the cluster''s: {1}, for {2} s; if it does not hear the"
-                            + " managers look to its network, if it does look to the managers: one may be taken over",
+                    "Netmap drift on node {0}: {1}, for {2} s. Check its connection to"
+                            + " the managers; if that works, a manager may be compromised",
                     source.node(),
                     description,
                     GRACE_PERIOD.toSeconds());
@@ -152,8 +152,8 @@ public final class DriftDetector {
         if (increase > 0 && (previous == null || previous == 0 || total < previous)) {
             LOGGER.log(
                     Level.WARNING,
-                    "node {0} has refused {1} configurations: a manager or somebody between sends what is altered, old"
-                            + " or foreign; its log says more",
+                    "Node {0} has rejected {1} netmaps: a manager or an on-path attacker is sending"
+                            + " modified, stale or foreign netmaps; see the agent log on that node",
                     node,
                     total);
         }

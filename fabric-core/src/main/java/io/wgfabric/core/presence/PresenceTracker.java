@@ -84,7 +84,7 @@ public final class PresenceTracker {
         PairGossip {
             Objects.requireNonNull(node);
             if (pairs.size() > Heartbeat.MAX_PAIRS) {
-                throw new IllegalArgumentException("more pairs than a heartbeat has");
+                throw new IllegalArgumentException("gossip message has more pair reports than a heartbeat allows");
             }
             pairs = List.copyOf(pairs);
         }

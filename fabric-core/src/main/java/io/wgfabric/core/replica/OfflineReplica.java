@@ -46,6 +46,6 @@ public final class OfflineReplica implements Replica {
 
     @Override
     public void onHalt(Throwable cause) {
-        throw new IllegalStateException("nothing runs here", cause);
+        throw new IllegalStateException("offline replay has halted", cause);
     }
 }

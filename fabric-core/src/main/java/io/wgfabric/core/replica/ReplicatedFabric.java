@@ -163,7 +163,7 @@ public final class ReplicatedFabric implements Fabric {
         try {
             clock.broadcastTime();
         } catch (RuntimeException e) {
-            LOGGER.log(Level.DEBUG, "the time is told later", e);
+            LOGGER.log(Level.DEBUG, "Failed to broadcast the local time; retrying", e);
         }
     }
 
@@ -200,15 +200,15 @@ public final class ReplicatedFabric implements Fabric {
                 .thenCompose(currentAuthorizer::allow)
                 .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(failure -> {
-                    LOGGER.log(Level.WARNING, "the application's rights gave no answer", failure);
+                    LOGGER.log(Level.WARNING, "Application authorizer failed or timed out", failure);
                     throw new LogException(
-                            LogException.Outcome.NOT_APPLIED, "the application's rights gave no answer", failure);
+                            LogException.Outcome.NOT_APPLIED, "application authorizer failed or timed out", failure);
                 })
                 .thenCompose(allowed -> allowed
                         ? propose(actor, request, command, appendExecutor)
                         : CompletableFuture.completedFuture(new Outcome.Rejected(
                                 state.revision(),
-                                new Rejection(Reason.NOT_ALLOWED, "the application does not allow this"))));
+                                new Rejection(Reason.NOT_ALLOWED, "denied by the application's authorizer"))));
     }
 
     /** Sets the authorizer that this process consults before it proposes a command. */
@@ -232,7 +232,7 @@ public final class ReplicatedFabric implements Fabric {
             var unused = OfflineReplica.applyCommand(state, bytes);
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(new LogException(
-                    LogException.Outcome.NOT_APPLIED, "this command cannot be decided: " + e.getMessage(), e));
+                    LogException.Outcome.NOT_APPLIED, "cannot evaluate the command: " + e.getMessage(), e));
         }
         return CompletableFuture.completedFuture(bytes)
                 .thenComposeAsync(entry -> log.append(entry, TIMEOUT), appendExecutor)
@@ -301,8 +301,8 @@ public final class ReplicatedFabric implements Fabric {
 
     /** Returns the rejection for a request ID that was already used for a different kind of request. */
     public static RejectedException requestIdReused() {
-        return new RejectedException(
-                new Rejection(Reason.REQUEST_ID_REUSED, "this request id was used for another request; use a new one"));
+        return new RejectedException(new Rejection(
+                Reason.REQUEST_ID_REUSED, "request ID was already used for a different request; use a new one"));
     }
 
     private static boolean isReused(Outcome outcome) {
@@ -338,7 +338,7 @@ public final class ReplicatedFabric implements Fabric {
         Runnable poll = () -> {
             ChangeFeed.after(state, cursor).ifPresent(changes::complete);
             if (closed) {
-                changes.completeExceptionally(new UnavailableException("this fabric is closed", false, null));
+                changes.completeExceptionally(new UnavailableException("fabric is closed", false, null));
             }
         };
         changeWaiters.add(poll);
@@ -375,7 +375,7 @@ public final class ReplicatedFabric implements Fabric {
                     try {
                         watcher.accept(view);
                     } catch (RuntimeException e) {
-                        LOGGER.log(Level.WARNING, "a watcher failed", e);
+                        LOGGER.log(Level.WARNING, "State watcher threw an exception", e);
                     }
                 }
             });
@@ -418,9 +418,9 @@ public final class ReplicatedFabric implements Fabric {
         private void install(FabricState newState) {
             Cluster cluster = newState.cluster();
             if (cluster != null && cluster.level() > supportedLevel) {
-                throw new IllegalStateException("this manager's software is too old: the cluster is at level "
-                        + cluster.level() + ", and it knows no level above " + supportedLevel
-                        + "; install a newer version");
+                throw new IllegalStateException(
+                        "this manager's software is too old: the cluster is at feature level " + cluster.level()
+                                + ", but it supports only up to " + supportedLevel + "; install a newer version");
             }
             clock.advanceUptime(newState.uptime());
             if (newState.revision().number() % CHECKPOINT_INTERVAL == 0) {
@@ -433,7 +433,7 @@ public final class ReplicatedFabric implements Fabric {
         @Override
         public void onHalt(Throwable cause) {
             haltCause = cause;
-            LOGGER.log(Level.ERROR, "this replica stopped: " + cause.getMessage(), cause);
+            LOGGER.log(Level.ERROR, "Replica halted: " + cause.getMessage(), cause);
         }
     }
 }

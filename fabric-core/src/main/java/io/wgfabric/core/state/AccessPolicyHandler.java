@@ -20,7 +20,8 @@ final class AccessPolicyHandler {
     static HandlerResult set(StateTransaction tx, SetPolicy command) {
         Cluster cluster = tx.cluster;
         if (cluster == null) {
-            throw new IllegalStateException("permissions ask for a cluster first");
+            throw new IllegalStateException(
+                    "cluster is not bootstrapped; the permission check should have rejected this command");
         }
         AccessPolicy policy = command.policy();
         Optional<String> error = policy == null ? Optional.empty() : policy.validationError();

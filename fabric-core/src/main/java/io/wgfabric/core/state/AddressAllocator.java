@@ -163,7 +163,7 @@ public record AddressAllocator(
         return pools.stream()
                 .filter(pool -> pool.contains(address))
                 .findFirst()
-                .orElseThrow(() -> new IllegalStateException(address + " was taken from no pool"));
+                .orElseThrow(() -> new IllegalStateException("address " + address + " does not belong to any pool"));
     }
 
     /** Leases an available address of the given family to a node, or returns empty if all pools are exhausted. */

@@ -44,7 +44,8 @@ final class AddressHandler {
     static HandlerResult addPool(StateTransaction tx, AddPool command) {
         Cluster cluster = tx.cluster;
         if (cluster == null) {
-            throw new IllegalStateException("permissions ask for a cluster first");
+            throw new IllegalStateException(
+                    "cluster is not bootstrapped; the permission check should have rejected this command");
         }
         List<Prefix> pools = new ArrayList<>(cluster.pools());
         pools.add(command.pool());

@@ -46,7 +46,8 @@ final class ClusterLifecycleHandler {
     static HandlerResult recover(StateTransaction tx, RecoverCluster command) {
         Cluster cluster = tx.cluster;
         if (cluster == null) {
-            throw new IllegalStateException("permissions ask for a cluster first");
+            throw new IllegalStateException(
+                    "cluster is not bootstrapped; the permission check should have rejected this command");
         }
         if (command.epoch() != cluster.epoch() + 1) {
             return HandlerResult.rejected(

@@ -41,13 +41,14 @@ public record CommandEnvelope(
 
     public CommandEnvelope {
         if (time.isBefore(Instant.EPOCH) || time.isAfter(MAX_TIME)) {
-            throw new IllegalArgumentException("the clock of this manager says " + time + "; set it");
+            throw new IllegalArgumentException(
+                    "this manager's clock is out of range: " + time + "; correct the system time");
         }
         Objects.requireNonNull(actor);
         Objects.requireNonNull(request);
         Objects.requireNonNull(command);
         if (running != null && (running.isBefore(Instant.EPOCH) || running.isAfter(MAX_UPTIME))) {
-            throw new IllegalArgumentException("no cluster has run until " + running);
+            throw new IllegalArgumentException("cluster uptime is out of range: " + running);
         }
     }
 

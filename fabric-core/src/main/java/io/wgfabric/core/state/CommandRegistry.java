@@ -246,7 +246,8 @@ public final class CommandRegistry {
                 .filter(type -> !BY_TYPE.containsKey(type))
                 .findFirst()
                 .ifPresent(type -> {
-                    throw new IllegalStateException(type.getSimpleName() + " is not in the registry of commands");
+                    throw new IllegalStateException(
+                            "command " + type.getSimpleName() + " is not registered in CommandRegistry");
                 });
     }
 

@@ -23,7 +23,8 @@ final class DnsHandler {
     static HandlerResult change(StateTransaction tx, ChangeDns command) {
         Cluster cluster = tx.cluster;
         if (cluster == null) {
-            throw new IllegalStateException("permissions ask for a cluster first");
+            throw new IllegalStateException(
+                    "cluster is not bootstrapped; the permission check should have rejected this command");
         }
         List<DnsRecord> records = new ArrayList<>(cluster.dns().records());
         for (NodeName name : command.remove()) {
@@ -70,7 +71,8 @@ final class DnsHandler {
     }
 
     static HandlerResult setUpstream(StateTransaction tx, Command.SetUpstream command) {
-        Cluster cluster = Objects.requireNonNull(tx.cluster, "permissions ask for a cluster first");
+        Cluster cluster = Objects.requireNonNull(
+                tx.cluster, "cluster is not bootstrapped; the permission check should have rejected this command");
         DnsSettings dns = cluster.dns().withUpstream(command.upstream());
         if (dns.upstreams().size() > Limits.MAX_DNS_UPSTREAMS) {
             return HandlerResult.rejected(

@@ -32,7 +32,8 @@ public final class PresharedKeyHandler {
         String subject = "pre-shared keys";
         Cluster cluster = tx.cluster;
         if (cluster == null) {
-            throw new IllegalStateException("permissions ask for a cluster first");
+            throw new IllegalStateException(
+                    "cluster is not bootstrapped; the permission check should have rejected this command");
         }
         PresharedKeyState current = cluster.presharedKeys();
         Bytes secret = command.secret();

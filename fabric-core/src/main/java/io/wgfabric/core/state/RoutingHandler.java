@@ -38,7 +38,8 @@ final class RoutingHandler {
     static HandlerResult setMeshSettings(StateTransaction tx, SetMeshPolicy command) {
         Cluster cluster = tx.cluster;
         if (cluster == null) {
-            throw new IllegalStateException("permissions ask for a cluster first");
+            throw new IllegalStateException(
+                    "cluster is not bootstrapped; the permission check should have rejected this command");
         }
         boolean hubTopology = command.policy().topology() == Topology.HUB;
         if (hubTopology && tx.nodes().values().stream().noneMatch(RoutingHandler::isHub)) {

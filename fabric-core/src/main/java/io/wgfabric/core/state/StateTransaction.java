@@ -108,7 +108,7 @@ final class StateTransaction {
     /** Replaces the existing node that has the same ID. */
     void updateNode(Node node) {
         if (!nodes().containsKey(node.id())) {
-            throw new IllegalStateException("only a member can be changed");
+            throw new IllegalStateException("cannot update a node that is not a cluster member");
         }
         nodeTable = nodeTable.plus(node);
         events.add(new Event.NodeChanged(node.id()));

@@ -125,7 +125,8 @@ public final class ApiRequests {
         /** @throws IllegalArgumentException if a field is missing or invalid */
         public Operator operator() {
             if (id == null || name == null || access == null || secretHash == null) {
-                throw new IllegalArgumentException("a new operator needs id, name, access and secretHash");
+                throw new IllegalArgumentException(
+                        "fields id, name, access and secretHash are required to create an operator");
             }
             return new Operator(id, name, Operator.AccessLevel.parse(access), secretHash);
         }
@@ -161,11 +162,11 @@ public final class ApiRequests {
                     || roles == null
                     || (scopes != null && scopes.stream().anyMatch(Objects::isNull))) {
                 throw new IllegalArgumentException(
-                        "an identity provider needs issuer, client and roles, and its scopes are texts");
+                        "identity provider requires issuer, client and roles, and its scopes must be strings");
             }
             if (toString().contains(OperatorCredential.PREFIX)) {
                 throw new IllegalArgumentException(
-                        "anybody can read a provider's settings, so no credential belongs there");
+                        "identity provider settings are public and must not contain an operator credential");
             }
             Map<String, Operator.AccessLevel> parsed = new TreeMap<>();
             roles.forEach((group, access) -> parsed.put(group, Operator.AccessLevel.parse(access)));
@@ -192,7 +193,7 @@ public final class ApiRequests {
 
         @Override
         public String toString() {
-            return "SignInCode";
+            return "SignInRequest";
         }
     }
 

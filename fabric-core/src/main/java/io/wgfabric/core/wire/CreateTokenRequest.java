@@ -91,7 +91,8 @@ public record CreateTokenRequest(
          */
         public Builder uses(int maxUses) {
             if (maxUses < 1) {
-                throw new IllegalArgumentException("a token admits at least one node; for any number call unlimited()");
+                throw new IllegalArgumentException(
+                        "uses must be at least 1; call unlimited() for a token without a limit");
             }
             uses = maxUses;
             return this;
@@ -154,7 +155,7 @@ public record CreateTokenRequest(
      */
     public InternalCommand.CreateToken toCommand(TokenId id) {
         if (tags != null && tags.stream().anyMatch(Objects::isNull)) {
-            throw invalid("field 'tags': a tag is a text");
+            throw invalid("field 'tags': each tag must be a string");
         }
         return new InternalCommand.CreateToken(
                 id,
@@ -179,7 +180,7 @@ public record CreateTokenRequest(
 
     private static Duration positiveDuration(String field, long seconds) {
         if (seconds < 1 || seconds > MAX_SECONDS) {
-            throw invalid("field '" + field + "' is a number of seconds that lies ahead");
+            throw invalid("field '" + field + "' must be between 1 and " + MAX_SECONDS + " seconds");
         }
         return Duration.ofSeconds(seconds);
     }

@@ -48,7 +48,7 @@ public final class DeviceMessages {
 
         @Override
         public String toString() {
-            return "DeviceJoin[" + device.name() + "]";
+            return "DeviceJoinRequest[" + device.name() + "]";
         }
     }
 
@@ -88,7 +88,7 @@ public final class DeviceMessages {
             boolean pending) {
         @Override
         public String toString() {
-            return "DeviceAdded[" + config.name() + "]";
+            return "AddDeviceResponse[" + config.name() + "]";
         }
     }
 
@@ -137,13 +137,13 @@ public final class DeviceMessages {
             addresses = List.copyOf(addresses);
             peers = List.copyOf(peers);
             if (peers.isEmpty()) {
-                throw new IllegalArgumentException("there is no peer to import");
+                throw new IllegalArgumentException("import must contain at least one peer");
             }
         }
 
         @Override
         public String toString() {
-            return "DeviceImport[" + peers.size() + " peers]";
+            return "DeviceImportRequest[" + peers.size() + " peers]";
         }
     }
 
@@ -197,7 +197,7 @@ public final class DeviceMessages {
 
     private static void requireKey(Bytes key) {
         if (key.length() != PublicKey.BYTES) {
-            throw new IllegalArgumentException("a WireGuard key has 32 bytes");
+            throw new IllegalArgumentException("WireGuard key must be 32 bytes");
         }
     }
 }

@@ -19,7 +19,7 @@ public record DeviceReport(NodeId device, Endpoint endpoint, long handshakeMilli
         Objects.requireNonNull(endpoint);
         handshakeMillis = Math.max(0, Math.min(handshakeMillis, Limits.MAX_DEVICE_TTL.toMillis()));
         if (receivedBytes < 0 || sentBytes < 0) {
-            throw new IllegalArgumentException("counts of bytes are not negative");
+            throw new IllegalArgumentException("byte counters must not be negative");
         }
     }
 }

@@ -86,7 +86,7 @@ public record Heartbeat(
                     || isNegative(oldestHandshakeSeconds)
                     || receivedBytes < 0
                     || sentBytes < 0) {
-                throw new IllegalArgumentException("ages and counts of a heartbeat are not negative");
+                throw new IllegalArgumentException("heartbeat handshake ages and byte counters must not be negative");
             }
         }
 
@@ -109,8 +109,8 @@ public record Heartbeat(
             unreachable = List.copyOf(unreachable);
             devices = List.copyOf(devices);
             if (unreachable.size() > Limits.MAX_ROUTES || devices.size() > MAX_DEVICES) {
-                throw new IllegalArgumentException("a heartbeat tells of at most " + Limits.MAX_ROUTES
-                        + " networks and " + MAX_DEVICES + " devices");
+                throw new IllegalArgumentException("heartbeat must report at most " + Limits.MAX_ROUTES
+                        + " subnets and " + MAX_DEVICES + " devices");
             }
         }
     }
@@ -119,19 +119,22 @@ public record Heartbeat(
         Objects.requireNonNull(applied);
         Objects.requireNonNull(settled);
         if ((digest != null && digest.length() != DIGEST_BYTES) || (refused != null && refused < 0)) {
-            throw new IllegalArgumentException("a digest has " + DIGEST_BYTES + " bytes, and a count is not negative");
+            throw new IllegalArgumentException("heartbeat digest must be " + DIGEST_BYTES
+                    + " bytes, and its rejection count must not be negative");
         }
         if (version.length() > MAX_LENGTH || backend.length() > MAX_LENGTH || peers < 0 || epoch < 0) {
-            throw new IllegalArgumentException("a heartbeat's texts have at most " + MAX_LENGTH + " characters");
+            throw new IllegalArgumentException("heartbeat version and backend must be at most " + MAX_LENGTH
+                    + " characters, and its peer count and epoch must not be negative");
         }
         if (awaits != null && awaits.size() > MAX_AWAITED) {
-            throw new IllegalArgumentException("a heartbeat names at most " + MAX_AWAITED + " nodes");
+            throw new IllegalArgumentException("heartbeat must list at most " + MAX_AWAITED + " awaited nodes");
         }
         if (pairs != null && pairs.size() > MAX_PAIRS) {
-            throw new IllegalArgumentException("a heartbeat tells of at most " + MAX_PAIRS + " pairs");
+            throw new IllegalArgumentException("heartbeat must contain at most " + MAX_PAIRS + " pair reports");
         }
         if (open != null && open.length() > MAX_REASON_LENGTH) {
-            throw new IllegalArgumentException("a reason has at most " + MAX_REASON_LENGTH + " characters");
+            throw new IllegalArgumentException(
+                    "heartbeat field 'open' must be at most " + MAX_REASON_LENGTH + " characters");
         }
         awaits = awaits == null ? null : List.copyOf(awaits);
         pairs = pairs == null ? null : List.copyOf(pairs);

@@ -35,6 +35,6 @@ public record JoinResponse(
 
     @Override
     public String toString() {
-        return "JoinAnswer[" + node.id() + "]";
+        return "JoinResponse[" + node.id() + "]";
     }
 }

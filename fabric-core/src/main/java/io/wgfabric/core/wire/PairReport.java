@@ -22,15 +22,17 @@ public record PairReport(
     /** The maximum handshake age, about 30 years. */
     private static final long MAX_SECONDS = 1_000_000_000L;
 
-    private static final String FORMAT_ERROR = "a pair's report looks like 'n-0123456789abc 12', '… -' or '… via n-…'";
+    private static final String FORMAT_ERROR =
+            "pair report must have the form 'n-0123456789abc 12', '… -' or '… via n-…'";
 
     public PairReport {
         Objects.requireNonNull(other);
         if (handshakeSeconds != null && (via != null || handshakeSeconds < 0 || handshakeSeconds > MAX_SECONDS)) {
-            throw new IllegalArgumentException("a direct pair's handshake was at most " + MAX_SECONDS + " s ago");
+            throw new IllegalArgumentException(
+                    "handshake age must be 0 to " + MAX_SECONDS + " s and is allowed only for a direct path");
         }
         if (other.equals(via)) {
-            throw new IllegalArgumentException("no node forwards to itself");
+            throw new IllegalArgumentException("a peer cannot be its own relay");
         }
     }
 

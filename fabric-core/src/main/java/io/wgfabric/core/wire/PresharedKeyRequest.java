@@ -33,7 +33,7 @@ public record PresharedKeyRequest(List<PeerPair> pairs) {
         pairs = List.copyOf(pairs);
         if (pairs.size() > Limits.MAX_PSKS_PER_REQUEST) {
             throw new IllegalArgumentException(
-                    "a node asks for at most " + Limits.MAX_PSKS_PER_REQUEST + " pairs at once");
+                    "PSK request must contain at most " + Limits.MAX_PSKS_PER_REQUEST + " pairs");
         }
     }
 }

@@ -14,7 +14,7 @@ public record PresharedKeyResponse(List<IssuedKey> keys) {
     public record IssuedKey(PresharedKeyRequest.PeerPair pair, Bytes key) {
         @Override
         public String toString() {
-            return "Given[" + pair + "]";
+            return "IssuedKey[" + pair + "]";
         }
     }
 

@@ -117,7 +117,7 @@ public record TokenInfo(
 
         @Override
         public String toString() {
-            return "TokenCreated[" + row.id() + "]";
+            return "CreateTokenResponse[" + row.id() + "]";
         }
     }
 

@@ -124,10 +124,10 @@ class PolicyEvaluatorTest {
         AccessRule web = rule("tag:web", "tag:db", "tcp/5432");
         assertEquals(List.of(), failures(test("tag:web", "tag:db", "tcp/5432", "tcp/22"), web));
         assertEquals(
-                List.of("test 1 fails: * does not reach tag:db on tcp/5432"),
+                List.of("test 1 failed: * cannot reach tag:db on tcp/5432"),
                 failures(test("*", "tag:db", "tcp/5432", null), web));
         assertEquals(
-                List.of("test 1 fails: * reaches tag:db on tcp/1-65535"),
+                List.of("test 1 failed: * can reach tag:db on tcp/1-65535"),
                 failures(test("*", "tag:db", null, "tcp/1-65535"), web));
         assertEquals(List.of(), failures(test("tag:laptop", "node:new-1", null, "tcp"), web));
         AccessRule low = rule("tag:web", "*", "tcp/1-1000");
@@ -135,10 +135,10 @@ class PolicyEvaluatorTest {
                 List.of(),
                 failures(test("tag:web", "tag:db", "tcp/900-1100", null), low, rule("*", "*", "tcp/1001-2000")));
         assertEquals(
-                List.of("test 1 fails: tag:web does not reach tag:db on tcp/900-1100"),
+                List.of("test 1 failed: tag:web cannot reach tag:db on tcp/900-1100"),
                 failures(test("tag:web", "tag:db", "tcp/900-1100", null), low, rule("*", "*", "tcp/1002-2000")));
         assertEquals(
-                List.of("test 1 fails: tag:laptop reaches tag:db on tcp/22"),
+                List.of("test 1 failed: tag:laptop can reach tag:db on tcp/22"),
                 failures(test("tag:laptop", "tag:db", null, "tcp/22"), rule("tag:laptop", "*")));
     }
 

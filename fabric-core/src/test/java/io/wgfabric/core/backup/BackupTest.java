@@ -94,12 +94,12 @@ class BackupTest {
     void rejectsTruncatedBackup(int length) {
         String message = restoreError(Arrays.copyOf(file, length));
 
-        assertTrue(message.contains(length < 10 ? "no backup" : "cut off"), message);
+        assertTrue(message.contains(length < 10 ? "not a fabric backup" : "truncated"), message);
     }
 
     @Test
     void rejectsTrailingBytes() {
-        assertTrue(restoreError(Arrays.copyOf(file, file.length + 1)).contains("too many"));
+        assertTrue(restoreError(Arrays.copyOf(file, file.length + 1)).contains("trailing bytes"));
     }
 
     @Test
@@ -116,7 +116,7 @@ class BackupTest {
         AuditChain gap = new AuditChain(audit.entries().minus(2L), audit.count(), audit.lastHash());
         FabricState broken = TestStates.with(state, Objects.requireNonNull(state.cluster()), gap);
 
-        assertTrue(restoreError(Backup.seal(broken, sealer, NOW)).contains("audit chain"));
+        assertTrue(restoreError(Backup.seal(broken, sealer, NOW)).contains("audit log"));
     }
 
     @Test

@@ -26,7 +26,9 @@ final class GoldenFiles {
     /** Asserts that the actual bytes match the golden file. */
     static void check(String name, byte[] actual) {
         assertEquals(
-                load(name, actual), new String(actual, StandardCharsets.UTF_8), name + " is written in another form");
+                load(name, actual),
+                new String(actual, StandardCharsets.UTF_8),
+                "encoding of " + name + " differs from its golden file");
     }
 
     /** Returns the contents of a golden file. */
@@ -41,12 +43,12 @@ final class GoldenFiles {
                 if (Boolean.getBoolean("golden.write")) {
                     Files.createDirectories(ROOT.resolve(name).getParent());
                     Files.writeString(file, new String(actual, StandardCharsets.UTF_8) + "\n");
-                    fail(file + " was written; look at it, commit it, and run again without -Dgolden.write");
+                    fail("created " + file + "; review and commit it, then run again without -Dgolden.write");
                 }
-                fail(file + " is missing; run once with -Dgolden.write=true");
+                fail("golden file " + file + " not found; run once with -Dgolden.write=true");
             }
             String text = Files.readString(file);
-            assertTrue(text.endsWith("\n"), file + " ends with a newline");
+            assertTrue(text.endsWith("\n"), file + " must end with a newline");
             return text.substring(0, text.length() - 1);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

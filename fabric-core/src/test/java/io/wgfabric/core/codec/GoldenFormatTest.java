@@ -103,7 +103,7 @@ class GoldenFormatTest {
         Bytes previousHash = Bytes.of(new byte[32]);
         for (var entry : StateCodec.decodeState(GoldenFiles.read("snapshot/" + name, encoded))
                 .auditEntries()) {
-            assertTrue(AuditChain.verify(previousHash, entry), "the hash of entry " + entry.number());
+            assertTrue(AuditChain.verify(previousHash, entry), "hash of audit entry " + entry.number());
             previousHash = entry.hash();
         }
     }
@@ -152,7 +152,7 @@ class GoldenFormatTest {
                 .map(command -> "command/" + CommandRegistry.tag(command).replace('/', '-'))
                 .collect(Collectors.toSet());
         SortedSet<String> files = GoldenFiles.names("command");
-        assertTrue(files.containsAll(tags), () -> "golden files are missing: " + minus(tags, files));
+        assertTrue(files.containsAll(tags), () -> "missing golden files: " + minus(tags, files));
         assertPinned("command", commandNames());
         assertPinned("outcome", outcomeNames());
         assertPinned("snapshot", snapshotNames());
@@ -162,7 +162,8 @@ class GoldenFormatTest {
 
     private static void assertPinned(String directory, Stream<String> values) {
         Set<String> names = values.map(name -> directory + "/" + name).collect(Collectors.toSet());
-        assertEquals(Set.of(), minus(GoldenFiles.names(directory), names), "what was pinned keeps its value");
+        assertEquals(
+                Set.of(), minus(GoldenFiles.names(directory), names), "golden files without a matching test value");
     }
 
     @Test
@@ -180,7 +181,7 @@ class GoldenFormatTest {
         for (Class<?> sealed : List.of(Command.class, InternalCommand.class, Event.class, Outcome.class)) {
             permittedRecords(sealed)
                     .filter(Class::isRecord)
-                    .forEach(type -> assertTrue(seen.contains(type), "GoldenValues has no " + type.getSimpleName()));
+                    .forEach(type -> assertTrue(seen.contains(type), "no golden value for " + type.getSimpleName()));
         }
     }
 
@@ -218,7 +219,7 @@ class GoldenFormatTest {
     private static <T> T value(Map<String, T> values, String name) {
         T value = values.get(name);
         if (value == null) {
-            throw new AssertionError("no value " + name);
+            throw new AssertionError("no golden value named " + name);
         }
         return value;
     }
@@ -275,14 +276,14 @@ class GoldenFormatTest {
             List<String> missing = new ArrayList<>();
             for (RecordComponent component : components) {
                 if (!set.contains(name(component))) {
-                    missing.add(name(component) + " is never set");
+                    missing.add(name(component) + " is not set in any golden value");
                 }
                 boolean nullable = component.getAnnotatedType().isAnnotationPresent(Nullable.class);
                 // No golden file holds a state from before bootstrap.
                 if (nullable
                         && !unset.contains(name(component))
-                        && !name(component).equals("State.cluster")) {
-                    missing.add(name(component) + " is never null");
+                        && !name(component).equals("FabricState.cluster")) {
+                    missing.add(name(component) + " is not null in any golden value");
                 }
             }
             return missing;

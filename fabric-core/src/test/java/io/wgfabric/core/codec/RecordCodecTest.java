@@ -83,7 +83,8 @@ class RecordCodecTest {
     @ParameterizedTest
     @MethodSource("values")
     void recordEncodingMatchesDataBinding(Object value) {
-        assertNotNull(TypeAdapter.of(value.getClass()), "an agent would load Jackson's data binding");
+        assertNotNull(
+                TypeAdapter.of(value.getClass()), "type has no adapter, so an agent would load Jackson data binding");
         byte[] json = Json.mapper().writeValueAsBytes(value);
         assertEquals(text(json), text(RecordCodec.write(value)));
         assertEquals(value, RecordCodec.read(json, value.getClass()));

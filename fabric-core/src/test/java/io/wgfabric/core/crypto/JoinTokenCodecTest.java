@@ -130,7 +130,10 @@ class JoinTokenCodecTest {
             char replacement = "ABCxyz019-_.".charAt(random.nextInt(12));
             String altered = text.substring(0, index) + replacement + text.substring(index + 1);
             if (!altered.equals(text)) {
-                assertInstanceOf(JoinTokenCodec.Verification.Invalid.class, tokens.verify(altered), "place " + index);
+                assertInstanceOf(
+                        JoinTokenCodec.Verification.Invalid.class,
+                        tokens.verify(altered),
+                        "modified character at index " + index);
             }
         }
     }

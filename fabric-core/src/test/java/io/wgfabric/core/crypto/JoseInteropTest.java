@@ -56,7 +56,7 @@ class JoseInteropTest {
                     .redirectError(errors)
                     .start();
         } catch (IOException e) {
-            throw new AssertionError("this check needs the program '" + command[0] + "'", e);
+            throw new AssertionError("this test requires the program '" + command[0] + "'", e);
         }
         boolean exited = process.waitFor(120, TimeUnit.SECONDS);
         process.destroyForcibly();
@@ -71,7 +71,7 @@ class JoseInteropTest {
         Files.createDirectories(WORK_DIRECTORY);
         Files.writeString(WORK_DIRECTORY.resolve("package.json"), "{\"private\":true}");
         run(
-                "npm cannot fetch " + LIBRARY + " from its registry",
+                "npm failed to install " + LIBRARY,
                 "npm",
                 "install",
                 "--no-audit",
@@ -100,7 +100,7 @@ class JoseInteropTest {
                 tokens);
         Files.writeString(WORK_DIRECTORY.resolve("question.json"), Json.mapper().writeValueAsString(input));
 
-        JsonNode output = Json.mapper().readTree(run("verify.mjs fails", "node", "verify.mjs", "question.json"));
+        JsonNode output = Json.mapper().readTree(run("verify.mjs failed", "node", "verify.mjs", "question.json"));
 
         Map<String, String> expected = new TreeMap<>();
         tokens.keySet().forEach(name -> expected.put(name, name.startsWith("genuine") ? "verified" : "refused"));
@@ -134,17 +134,17 @@ class JoseInteropTest {
         Map<String, String> tokens = new LinkedHashMap<>();
         tokens.put("genuine", genuine);
         tokens.put("expired", token(CLUSTER, keyPair, Duration.ofHours(-1)));
-        tokens.put("of another key", token(CLUSTER, KeyPairs.generateEd25519(), Duration.ofHours(1)));
-        tokens.put("of another cluster", token(ClusterId.of(2), keyPair, Duration.ofHours(1)));
-        tokens.put("no algorithm", encoded("{\"alg\":\"none\"}") + "." + parts[1] + ".");
-        tokens.put("without signature", parts[0] + "." + parts[1] + ".");
-        tokens.put("other header", encoded("{\"alg\":\"HS256\"}") + "." + parts[1] + "." + parts[2]);
+        tokens.put("signed by another key", token(CLUSTER, KeyPairs.generateEd25519(), Duration.ofHours(1)));
+        tokens.put("issued by another cluster", token(ClusterId.of(2), keyPair, Duration.ofHours(1)));
+        tokens.put("algorithm none", encoded("{\"alg\":\"none\"}") + "." + parts[1] + ".");
+        tokens.put("missing signature", parts[0] + "." + parts[1] + ".");
+        tokens.put("replaced header", encoded("{\"alg\":\"HS256\"}") + "." + parts[1] + "." + parts[2]);
         for (int part = 0; part < parts.length; part++) {
             for (int index = 1; index < parts[part].length() - 1; index += Math.max(1, parts[part].length() / 12)) {
                 String[] altered = parts.clone();
                 char replacement = parts[part].charAt(index) == 'A' ? 'B' : 'A';
                 altered[part] = parts[part].substring(0, index) + replacement + parts[part].substring(index + 1);
-                tokens.put("altered in part " + part + " at " + index, String.join(".", altered));
+                tokens.put("modified in part " + part + " at index " + index, String.join(".", altered));
             }
         }
         return tokens;

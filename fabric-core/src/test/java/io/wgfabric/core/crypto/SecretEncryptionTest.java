@@ -44,9 +44,10 @@ class SecretEncryptionTest {
         for (int i = 0; i < bytes.length; i++) {
             byte[] altered = bytes.clone();
             altered[i] ^= 1;
-            assertThrows(CryptoException.class, () -> key.unwrap("for m1", Bytes.of(altered)), "byte " + i);
+            assertThrows(CryptoException.class, () -> key.unwrap("for m1", Bytes.of(altered)), "modified byte " + i);
             byte[] truncated = Arrays.copyOf(bytes, i);
-            assertThrows(CryptoException.class, () -> key.unwrap("for m1", Bytes.of(truncated)), "length " + i);
+            assertThrows(
+                    CryptoException.class, () -> key.unwrap("for m1", Bytes.of(truncated)), "truncated to length " + i);
         }
     }
 
@@ -99,7 +100,7 @@ class SecretEncryptionTest {
                 new PassphraseCipher.EncryptedSecret(new byte[salt], memory, passes, lanes, new byte[12], new byte[48]);
 
         CryptoException thrown = assertThrows(CryptoException.class, () -> PassphraseCipher.of(invalid, PASSPHRASE));
-        assertTrue(String.valueOf(thrown.getMessage()).contains("damaged"));
+        assertTrue(String.valueOf(thrown.getMessage()).contains("corrupt"));
     }
 
     /** An earlier version of the software produced these ciphertexts. */

@@ -58,11 +58,11 @@ record FuzzCorpus(
             if (Boolean.getBoolean("fuzz.corpus.write")) {
                 Files.createDirectories(FILE.getParent());
                 Files.writeString(FILE, Json.mapper().writeValueAsString(generate()) + "\n");
-                fail(FILE + " was written; commit it, and run again without -Dfuzz.corpus.write");
+                fail("created " + FILE + "; commit it and run again without -Dfuzz.corpus.write");
             }
             return Json.mapper().readValue(Files.readAllBytes(FILE), FuzzCorpus.class);
         } catch (IOException e) {
-            throw new AssertionError(FILE + " cannot be read; write it with -Dfuzz.corpus.write=true", e);
+            throw new AssertionError("cannot read " + FILE + "; generate it with -Dfuzz.corpus.write=true", e);
         }
     }
 

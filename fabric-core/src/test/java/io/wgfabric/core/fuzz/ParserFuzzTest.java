@@ -106,7 +106,8 @@ class ParserFuzzTest {
                 stats.slowestSeed = seed;
             }
             if (allocated > BASE_ALLOCATION_LIMIT + ALLOCATION_PER_BYTE * input.length) {
-                throw new AssertionError("allocates " + allocated + " bytes for " + describe(target, seed, input));
+                throw new AssertionError(
+                        "parser allocated " + allocated + " bytes for " + describe(target, seed, input));
             }
             stats.done.incrementAndGet();
         }
@@ -116,7 +117,7 @@ class ParserFuzzTest {
         try {
             return target.parser().accepts(input);
         } catch (Throwable e) {
-            throw new AssertionError(e + " for " + describe(target, seed, input), e);
+            throw new AssertionError("parser threw " + e + " for " + describe(target, seed, input), e);
         }
     }
 
@@ -142,8 +143,8 @@ class ParserFuzzTest {
             } catch (TimeoutException e) {
                 long done = stats.done.get();
                 if (done == lastDone) {
-                    AssertionError timeout = new AssertionError("no answer in " + HANG_TIMEOUT_SECONDS + " s for "
-                            + describe(target, first + done, target.input(first + done)));
+                    AssertionError timeout = new AssertionError("parser timed out after " + HANG_TIMEOUT_SECONDS
+                            + " s for " + describe(target, first + done, target.input(first + done)));
                     timeout.setStackTrace(worker.getStackTrace());
                     throw timeout;
                 }
@@ -155,7 +156,8 @@ class ParserFuzzTest {
     private static void report(FuzzTarget target, long first, long count, FuzzStats stats) throws IOException {
         String line = String.format(
                 Locale.ROOT,
-                "%-12s seeds %d to %d: %d accepted, most allocated %d bytes (seed %d), longest %.1f ms (seed %d)%n",
+                "%-12s seeds %d to %d: %d accepted, max allocation %d"
+                        + " bytes (seed %d), max time %.1f ms (seed %d)%n",
                 target,
                 first,
                 first + count - 1,

@@ -228,7 +228,10 @@ class FailoverPlannerTest {
         submit(new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, null)));
         advance(5, FIRST, SECOND, third);
         advance(30, FIRST, SECOND);
-        assertEquals(List.of(FIRST, SECOND, third), activeHubs(), "it may be starting again");
+        assertEquals(
+                List.of(FIRST, SECOND, third),
+                activeHubs(),
+                "a briefly silent hub may be restarting and must not be bypassed");
         advance(15, FIRST, SECOND);
         assertEquals(List.of(FIRST, SECOND), activeHubs());
         advance(2, FIRST, SECOND, third);
@@ -236,6 +239,9 @@ class FailoverPlannerTest {
 
         advance(60);
         advance(4, FIRST);
-        assertEquals(List.of(FIRST, SECOND, third), activeHubs(), "all were silent, so the managers' line had failed");
+        assertEquals(
+                List.of(FIRST, SECOND, third),
+                activeHubs(),
+                "no hub must be bypassed when all were silent, which indicates a manager-side outage");
     }
 }

@@ -166,7 +166,7 @@ class LeaderControllerNodesTest {
         assertTrue(isMember());
         isLeader = true;
         controller.tick();
-        assertTrue(isMember(), "others may have heard of it, and have not told yet");
+        assertTrue(isMember(), "a new leader must wait for heartbeats that other managers may not have gossiped yet");
         advance(GRACE.minusSeconds(1));
         assertTrue(isMember());
         advance(Duration.ofSeconds(1));
@@ -189,7 +189,7 @@ class LeaderControllerNodesTest {
         advance(GRACE.minusSeconds(1));
         assertTrue(isMember());
         advance(Duration.ofSeconds(1));
-        assertFalse(isMember(), "the manager that heard it has died, and it goes all the same");
+        assertFalse(isMember(), "node must be removed even though the manager that received its heartbeat is down");
     }
 
     @Test
@@ -224,7 +224,7 @@ class LeaderControllerNodesTest {
         assertEquals(
                 entries,
                 fabric.view().audit().get(fabric.view().audit().size() - 1).number(),
-                "asked once");
+                "quarantine end must be submitted only once");
     }
 
     @Test
@@ -249,7 +249,7 @@ class LeaderControllerNodesTest {
         slowController.tick();
         assertEquals(1, submissions.size());
 
-        submissions.get(0).completeExceptionally(new IllegalStateException("no majority"));
+        submissions.get(0).completeExceptionally(new IllegalStateException("no quorum"));
         slowController.tick();
         assertEquals(2, submissions.size());
     }
@@ -322,7 +322,10 @@ class LeaderControllerNodesTest {
             elapsed = elapsed.plusSeconds(1);
         }
         assertEquals(PresenceTracker.Status.OFFLINE, presence.status(silent));
-        assertEquals(KeyRotation.Phase.MOVE_OUT, phase(), "its tunnels may carry packets all the same");
+        assertEquals(
+                KeyRotation.Phase.MOVE_OUT,
+                phase(),
+                "rotation must wait, because an offline node's tunnels may still carry traffic");
         advance(Duration.ofSeconds(2));
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase());
     }

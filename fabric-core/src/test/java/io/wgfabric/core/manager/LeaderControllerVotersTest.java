@@ -89,7 +89,7 @@ class LeaderControllerVotersTest {
         assertEquals(List.of("removeVoter " + M3), changes);
         voters.remove(M3);
         controller.tick();
-        assertEquals(1, changes.size(), "nobody is quarantined and joins");
+        assertEquals(1, changes.size(), "a quarantined manager must not be added back as a voter");
         submit(TestStateMachine.SYSTEM, new Command.ReleaseNode(NodeId.of(3)));
         controller.tick();
         assertEquals("addVoter " + M3, changes.get(1));

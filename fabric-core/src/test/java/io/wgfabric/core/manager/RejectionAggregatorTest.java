@@ -67,13 +67,13 @@ class RejectionAggregatorTest {
                 }
             }
         }
-        assertTrue(aggregator.pendingCount() <= 129, "bounded");
+        assertTrue(aggregator.pendingCount() <= 129, "number of pending counters must be bounded");
         nanos.addAndGet(DAY_NANOS);
         flushAndReadEntries();
         nanos.addAndGet(DAY_NANOS);
         List<AuditEntry> entries = flushAndReadEntries();
 
-        assertTrue(entries.size() <= 64 + 4 * 288, entries.size() + " entries in four days");
+        assertTrue(entries.size() <= 64 + 4 * 288, "too many audit entries for four days: " + entries.size());
         assertEquals(0, aggregator.pendingCount());
         int audited = entries.stream()
                 .mapToInt(entry -> Integer.parseInt(entry.detail().split(" ", -1)[1]))

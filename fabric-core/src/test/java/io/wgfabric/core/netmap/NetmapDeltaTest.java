@@ -160,7 +160,7 @@ class NetmapDeltaTest {
                         gaps++;
                     }
                     Netmap expected = history.at(node.netmap().revision());
-                    assertEquals(expected, node.netmap(), "seed " + (seed + run));
+                    assertEquals(expected, node.netmap(), "netmap differs from the history, seed " + (seed + run));
                 }
                 assertEquals(
                         published.digest(),
@@ -169,11 +169,13 @@ class NetmapDeltaTest {
             for (FakeManager manager : managers) {
                 assertTrue(
                         manager.published.netmap().contentEquals(history.states.get(history.states.size() - 1)),
-                        "seed " + (seed + run));
+                        "final netmap differs from the history, seed " + (seed + run));
             }
         }
-        assertTrue(deltas > gaps, deltas + " deltas, " + gaps + " gaps, seed " + seed);
-        assertTrue(gaps > 0, "no history was taken back in a way that matters, seed " + seed);
+        assertTrue(
+                deltas > gaps,
+                "expected more deltas than gaps, but got " + deltas + " deltas and " + gaps + " gaps, seed " + seed);
+        assertTrue(gaps > 0, "expected a reverted change to cause at least one gap, seed " + seed);
     }
 
     @Test

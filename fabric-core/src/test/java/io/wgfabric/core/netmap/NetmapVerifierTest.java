@@ -94,7 +94,7 @@ class NetmapVerifierTest {
     @Test
     void rejectsReplayedDelta() {
         VerifiedNetmap next = verifier.applyDelta(current, line, 1);
-        assertRejected("leads to nothing newer than revision 11 of epoch 1", () -> verifier.applyDelta(next, line, 1));
+        assertRejected("is not newer than revision 11 of epoch 1", () -> verifier.applyDelta(next, line, 1));
     }
 
     @Test
@@ -104,7 +104,7 @@ class NetmapVerifierTest {
         DigestedNetmap older = DigestedNetmap.of(foreignNetmap);
         NetmapDelta foreign = NetmapDelta.between(older, older.next(foreignNetmap.with(new Revision(11), List.of())));
         assertRejected(
-                "is of cluster",
+                "is for a different cluster",
                 () -> verifier.applyDelta(
                         current, TestNetmaps.SIGNER.sign(foreign).line(), 1));
         NetmapSigner foreignSigner = TestNetmaps.signer(
@@ -118,7 +118,7 @@ class NetmapVerifierTest {
     void newSignerMustSendFullNetmapFirst() {
         NetmapSigner second = TestNetmaps.signer(TestNetmaps.CLUSTER, 2, TestNetmaps.CA);
         String secondLine = second.sign(delta(10, 3, 11, 4)).line();
-        assertRejected("another signer's", () -> verifier.applyDelta(current, secondLine, 1));
+        assertRejected("different signer", () -> verifier.applyDelta(current, secondLine, 1));
         VerifiedNetmap secondBase = verifier.verify(SignedNetmap.of(second.sign(TestNetmaps.mesh(10, 3))), 1);
         assertEquals(
                 new Revision(11),
@@ -127,7 +127,7 @@ class NetmapVerifierTest {
 
     @Test
     void rejectsDeltaFromRetiredSigner() {
-        assertRejected("which is retired", () -> verifier.applyDelta(current, line, 2));
+        assertRejected("signed with retired key", () -> verifier.applyDelta(current, line, 2));
     }
 
     @Test
@@ -137,7 +137,7 @@ class NetmapVerifierTest {
                 TestNetmaps.CLUSTER, () -> TrustBundle.of(TestNetmaps.CA.certificate()), () -> now[0]);
         clockedVerifier.applyDelta(current, line, 1);
         now[0] = TestNetmaps.NOW.plus(Duration.ofDays(365 * 200));
-        assertRejected("cannot be verified", () -> clockedVerifier.applyDelta(current, line, 1));
+        assertRejected("cannot verify", () -> clockedVerifier.applyDelta(current, line, 1));
     }
 
     @Test
@@ -161,7 +161,7 @@ class NetmapVerifierTest {
         String malicious = TestNetmaps.SIGNER
                 .sign(NetmapDelta.between(older, older.next(retiring)))
                 .line();
-        assertRejected("changes who is believed", () -> verifier.applyDelta(current, malicious, 1));
+        assertRejected("changes the trust settings", () -> verifier.applyDelta(current, malicious, 1));
     }
 
     @Test
@@ -187,7 +187,7 @@ class NetmapVerifierTest {
         assertEquals(
                 TestNetmaps.mesh(12, 5),
                 verifier.verify(new SignedNetmap(base, List.of(line, next)), 1).netmap());
-        assertRejected("do not belong together", () -> verifier.verify(new SignedNetmap(base, List.of(next)), 1));
+        assertRejected("do not apply to their base", () -> verifier.verify(new SignedNetmap(base, List.of(next)), 1));
         assertRejected("", () -> verifier.verify(new SignedNetmap(base, List.of(line, line)), 1));
     }
 

@@ -56,7 +56,9 @@ class PublishedNetmapTest {
         }
         // The base roughly doubles each time, so growing from 20 to 170 members needs only a few, amortized over the
         // deltas.
-        assertTrue(bases >= 2 && bases <= 8, bases + " bases for " + changes + " changes");
+        assertTrue(
+                bases >= 2 && bases <= 8,
+                "unexpected number of base netmaps: " + bases + " for " + changes + " changes");
     }
 
     @Test
@@ -75,8 +77,10 @@ class PublishedNetmapTest {
                 new Revision(revision),
                 Objects.requireNonNull(published.nextDelta(stateVersion(revision - 1)))
                         .revision());
-        assertNull(published.nextDelta(stateVersion(1)), "too far behind");
-        assertNull(published.nextDelta(new StateVersion(2, new Revision(revision - 1))), "another epoch's");
+        assertNull(published.nextDelta(stateVersion(1)), "a node that is too far behind must get no delta");
+        assertNull(
+                published.nextDelta(new StateVersion(2, new Revision(revision - 1))),
+                "a node in another epoch must get no delta");
     }
 
     @Test

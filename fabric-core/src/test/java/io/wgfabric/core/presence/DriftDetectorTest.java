@@ -92,7 +92,7 @@ class DriftDetectorTest {
         sendHeartbeats(1, digest(9), true, DriftDetector.GRACE_PERIOD);
         assertNull(detector.describe(NODE));
         sendHeartbeats(1, digest(9));
-        assertTrue(String.valueOf(detector.describe(NODE)).contains("another configuration of revision 1"));
+        assertTrue(String.valueOf(detector.describe(NODE)).contains("its netmap at revision 1 of epoch 1 differs"));
         assertEquals(1, detector.count());
         sendHeartbeats(1, digest(1));
         assertNull(detector.describe(NODE));
@@ -105,7 +105,8 @@ class DriftDetectorTest {
         sendHeartbeats(1, digest(1), true, DriftDetector.GRACE_PERIOD);
         assertNull(detector.describe(NODE));
         sendHeartbeats(1, digest(1));
-        assertTrue(String.valueOf(detector.describe(NODE)).contains("should have revision 2"), detector.describe(NODE));
+        assertTrue(
+                String.valueOf(detector.describe(NODE)).contains("should be at revision 2"), detector.describe(NODE));
     }
 
     @Test
@@ -134,7 +135,7 @@ class DriftDetectorTest {
             sendHeartbeats(1, digest(1), false, PresenceTracker.HEARTBEAT_INTERVAL);
         }
         assertEquals(1, detector.count());
-        assertTrue(String.valueOf(detector.describe(NODE)).contains("another configuration"));
+        assertTrue(String.valueOf(detector.describe(NODE)).contains("differs from this manager's"));
         detector.retain(id -> false);
         assertNull(detector.describe(NODE));
     }

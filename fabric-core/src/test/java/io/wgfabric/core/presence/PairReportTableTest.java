@@ -45,7 +45,7 @@ class PairReportTableTest {
                         PairReport.relayed(NodeId.of(3), HUB),
                         PairReport.direct(NodeId.of(4), null)),
                 table.reportsOf(ONE, now));
-        assertEquals(List.of(), table.reportsOf(TWO, now), "the other end has said nothing");
+        assertEquals(List.of(), table.reportsOf(TWO, now), "a peer that sent no reports must have none");
     }
 
     @Test
@@ -62,7 +62,7 @@ class PairReportTableTest {
     void expiresPairThatIsNoLongerReported() {
         report(ONE, PairReport.direct(TWO, 1L), PairReport.direct(HUB, 1L));
         Instant muchLater = now.plusSeconds(600);
-        assertEquals(2, table.reportsOf(ONE, muchLater).size(), "a silent node's last words stay");
+        assertEquals(2, table.reportsOf(ONE, muchLater).size(), "a silent node's last reports must be retained");
         now = now.plusSeconds(600);
         report(ONE, PairReport.direct(HUB, 1L));
 
@@ -123,7 +123,7 @@ class PairReportTableTest {
         assertEquals(sender.pairs(ONE), receiver.pairs(ONE));
         sent.clear();
         sender.gossip(log);
-        assertTrue(sent.stream().noneMatch(datagram -> datagram[0] == '{'), "what was told is not told again");
+        assertTrue(sent.stream().noneMatch(datagram -> datagram[0] == '{'), "pair reports must be gossiped only once");
         sender.retain(node -> false);
         assertEquals(List.of(), sender.pairs(ONE));
     }

@@ -37,7 +37,8 @@ class PresenceTrackerTest {
     @Test
     void livenessSignalRefreshesAndGossipsLastHeartbeat() {
         presence.confirmAlive(NODE, Duration.ZERO);
-        assertEquals(Optional.empty(), presence.last(NODE), "nothing was said yet");
+        assertEquals(
+                Optional.empty(), presence.last(NODE), "a liveness signal before the first heartbeat must be ignored");
         presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
         presence.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> {}));
         Instant first = now;
@@ -113,7 +114,7 @@ class PresenceTrackerTest {
         while (managers.receiver.status(NODE) != PresenceTracker.Status.OFFLINE) {
             now = now.plusMillis(250);
             managers.gossip();
-            assertTrue(now.isBefore(disconnectedAt.plusSeconds(15)), "not offline after 15 s");
+            assertTrue(now.isBefore(disconnectedAt.plusSeconds(15)), "node must be offline within 15 s");
         }
         assertEquals(PresenceTracker.Status.OFFLINE, presence.status(NODE));
         assertEquals("m1", managers.receiver.last(NODE).orElseThrow().by());
@@ -151,7 +152,7 @@ class PresenceTrackerTest {
         assertEquals(null, other.last(NODE).orElseThrow().by());
         now = now.plus(PresenceTracker.OFFLINE_AFTER).plusMillis(1);
         other.recordHeartbeat(NODE, heartbeat(1));
-        assertEquals(now, other.last(NODE).orElseThrow().since(), "it was offline in between");
+        assertEquals(now, other.last(NODE).orElseThrow().since(), "an offline gap must start a new online period");
     }
 
     @Test
@@ -161,6 +162,9 @@ class PresenceTrackerTest {
         now = now.plus(PresenceTracker.OFFLINE_AFTER);
         assertEquals(PresenceTracker.Status.OFFLINE, presence.status(NODE));
         presence.retain(node -> false);
-        assertEquals(PresenceTracker.Status.SUSPECT, presence.status(NODE), "another node of that id");
+        assertEquals(
+                PresenceTracker.Status.SUSPECT,
+                presence.status(NODE),
+                "a new node with the same ID must start as suspect");
     }
 }

@@ -35,7 +35,7 @@ class AddressAllocationTest {
         for (long i = 1; i <= 14; i++) {
             machine.join(token, i).orThrow();
             for (Address address : machine.node(i).addresses()) {
-                assertTrue(seen.add(address), "twice: " + address);
+                assertTrue(seen.add(address), "address allocated twice: " + address);
             }
         }
         assertEquals(Reason.POOL_EXHAUSTED, reasonOf(machine.join(token, 99)));

@@ -165,7 +165,7 @@ class AddressAllocatorPropertyTest {
             return allocator;
         }
         Address address = allocation.get().address();
-        assertNull(allocator.leases().get(address), context + ": given twice: " + address);
+        assertNull(allocator.leases().get(address), context + ": address allocated twice: " + address);
         AddressEntry entry = model.entry(address);
         entry.holder = node;
         entry.until = null;

@@ -327,7 +327,7 @@ class AddressHandlerTest {
                         .map(AddressStatus::state)
                         .toList());
         assertEquals(
-                "PoolUse[pool=10.0.0.0/28, size=14, leased=1, reserved=1, resting=1]",
+                "PoolUsage[pool=10.0.0.0/28, size=14, leased=1, reserved=1, resting=1]",
                 view.pools().get(0).toString());
         assertTrue(view.address(Address.parse("10.0.0.15")).isEmpty());
     }

@@ -86,7 +86,10 @@ class CaKeyRotationTest {
         machine.apply(SYSTEM, activate(SigningKeyType.CONFIG, 2)).orThrow();
         machine.apply(SYSTEM, retire(SigningKeyType.CONFIG, 1)).orThrow();
         RotateSigningKey stale = rotation(2);
-        assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, stale)), "it is for the key before");
+        assertEquals(
+                Reason.SIGNING_KEY_OUTDATED,
+                reasonOf(machine.apply(SYSTEM, stale)),
+                "a certificate for the previous netmap key must be rejected");
         machine.apply(
                         SYSTEM,
                         new RotateSigningKey(

@@ -142,7 +142,10 @@ class ClusterTimeHandlerTest {
                         .orElseThrow());
 
         assertEquals(machine.now, event.now());
-        assertEquals(List.of(NodeId.of(2)), event.letIn(), "nobody can say when it was to end");
+        assertEquals(
+                List.of(NodeId.of(2)),
+                event.letIn(),
+                "a node released early must be reported, because its original expiry is lost");
         assertEquals(machine.now, machine.state.time());
         assertEquals(Token.State.VALID, stateOf(earlierToken));
         assertEquals(Token.State.VALID, stateOf(laterToken));

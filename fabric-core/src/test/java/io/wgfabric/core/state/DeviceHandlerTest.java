@@ -70,7 +70,7 @@ class DeviceHandlerTest {
                         .filter(text -> !text.contains("/"))
                         .map(Address::parse)
                         .toList(),
-                new TreeSet<>(List.of("asked")),
+                new TreeSet<>(List.of("requested")),
                 Stream.of(addressesAndRoutes)
                         .filter(text -> text.contains("/"))
                         .map(Prefix::parse)

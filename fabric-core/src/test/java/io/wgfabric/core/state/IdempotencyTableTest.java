@@ -54,7 +54,7 @@ class IdempotencyTableTest {
         Instant later = START.plus(Limits.OUTCOME_RETENTION);
         IdempotencyTable shrinking = addOutcomes(table, count, count + 1, later);
         assertNull(shrinking.find(key(0)));
-        assertNull(shrinking.find(key(1)), "two go for each that comes");
+        assertNull(shrinking.find(key(1)), "each insert must evict two expired outcomes");
         assertNotNull(shrinking.find(key(2)));
         IdempotencyTable shrunk = addOutcomes(table, count, count + 6_000, later);
         assertEquals(Limits.MIN_RETAINED_OUTCOMES, shrunk.order().size());
@@ -90,7 +90,7 @@ class IdempotencyTableTest {
         FabricStateMachine.ApplyResult rejected =
                 FabricStateMachine.apply(before, second, StateCodec.fingerprint(second));
         assertSame(Reason.TOO_MANY_REQUESTS, TestStateMachine.reasonOf(rejected.outcome()));
-        assertSame(before, rejected.state(), "nothing is changed, so that the same id may ask again");
+        assertSame(before, rejected.state(), "the state must be unchanged so that the request ID can be retried");
         assertEquals(
                 firstOutcome,
                 FabricStateMachine.apply(before, first, StateCodec.fingerprint(first))

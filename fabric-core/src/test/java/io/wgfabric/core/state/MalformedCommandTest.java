@@ -69,7 +69,7 @@ class MalformedCommandTest {
                 new InternalCommand.AdvanceRotation(NodeId.of(1), KeyRotation.Phase.MOVE_OUT, false),
                 new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 3),
                 new InternalCommand.RaiseLevel(2),
-                new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks died"),
+                new InternalCommand.RecoverCluster(2, NodeId.of(1), "two disks failed"),
                 new InternalCommand.RotateSealingKey(
                         2,
                         new TreeMap<>(Map.of("token-key", Bytes.of(new byte[9]))),
@@ -113,7 +113,7 @@ class MalformedCommandTest {
                         () -> FabricStateMachine.apply(machine.state, decoded, StateCodec.fingerprint(decoded)),
                         decoded.toString());
             } catch (CodecException e) {
-                assertTrue(String.valueOf(e.getMessage()).startsWith("cannot read"));
+                assertTrue(String.valueOf(e.getMessage()).startsWith("cannot decode"));
             }
         }
     }

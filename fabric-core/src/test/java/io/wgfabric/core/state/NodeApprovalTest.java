@@ -92,7 +92,7 @@ class NodeApprovalTest {
                 Reason.NODE_WRONG_STATE,
                 reasonOf(machine.apply(SYSTEM, new Command.QuarantineNode(NodeId.of(1), "odd"))));
         assertEquals(Reason.NODE_WRONG_STATE, reasonOf(machine.apply(SYSTEM, new Command.ReleaseNode(NodeId.of(1)))));
-        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "nobody knows it"))
+        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "unrecognized node"))
                 .orThrow();
         assertEquals(Reason.NODE_UNKNOWN, reasonOf(machine.apply(SYSTEM, new Command.ApproveNode(NodeId.of(1)))));
     }

@@ -100,7 +100,7 @@ class OperatorHandlerTest {
         machine.apply(manager, create).orThrow();
         machine.apply(operator(1), machine.createToken(9, Role.MGMT, 1)).orThrow();
 
-        machine.apply(operator(2), new Command.QuarantineNode(NodeId.of(21), "odd", null))
+        machine.apply(operator(2), new Command.QuarantineNode(NodeId.of(21), "suspicious", null))
                 .orThrow();
         Command release = new Command.ReleaseNode(NodeId.of(21));
         assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(2), release)));

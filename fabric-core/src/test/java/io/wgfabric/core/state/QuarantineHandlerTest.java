@@ -44,7 +44,7 @@ class QuarantineHandlerTest {
     @Test
     void timedQuarantineEndsOnlyAfterExpiry() {
         joinPeersAtLatestLevel(1);
-        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd", TWO_HOURS))
+        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS))
                 .orThrow();
         Instant until = TestStateMachine.START.plus(TWO_HOURS);
         assertEquals(until, machine.node(1).status().until());
@@ -56,13 +56,13 @@ class QuarantineHandlerTest {
         assertNull(machine.node(1).status().until());
         AuditEntry newest = machine.state.audit().entries().lastEntry().getValue();
         assertEquals("end-quarantine", newest.action());
-        assertEquals("quarantined for: odd", newest.detail());
+        assertEquals("quarantined for: suspicious", newest.detail());
     }
 
     @Test
     void nodeCannotEndItsOwnQuarantine() {
         joinPeersAtLatestLevel(1);
-        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd", TWO_HOURS))
+        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS))
                 .orThrow();
         Instant until = TestStateMachine.START.plus(TWO_HOURS);
         machine.now = until;
@@ -75,21 +75,22 @@ class QuarantineHandlerTest {
     @Test
     void expiryOfReplacedQuarantineDoesNotReleaseNode() {
         joinPeersAtLatestLevel(1);
-        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd", TWO_HOURS))
+        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS))
                 .orThrow();
-        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd indeed")).orThrow();
+        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "confirmed compromised"))
+                .orThrow();
         machine.now = TestStateMachine.START.plus(TWO_HOURS);
         assertEquals(Reason.NODE_WRONG_STATE, reasonOf(endQuarantine(TestStateMachine.START.plus(TWO_HOURS))));
-        assertEquals("odd indeed", machine.node(1).status().cause());
+        assertEquals("confirmed compromised", machine.node(1).status().cause());
         assertEquals(
                 Reason.NODE_WRONG_STATE,
-                reasonOf(machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "for ever", TWO_HOURS))));
+                reasonOf(machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "timed quarantine", TWO_HOURS))));
     }
 
     @Test
     void cascadingRevocationMakesTimedQuarantineIndefinite() {
         TokenId token = joinPeersAtLatestLevel(1);
-        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd", TWO_HOURS))
+        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS))
                 .orThrow();
         machine.apply(SYSTEM, new Command.RevokeToken(token, true)).orThrow();
         assertNull(machine.node(1).status().until());
@@ -103,7 +104,8 @@ class QuarantineHandlerTest {
         for (Duration period :
                 new Duration[] {Duration.ZERO, Duration.ofSeconds(-1), Limits.MAX_QUARANTINE_DURATION.plusMillis(1)}) {
             assertEquals(
-                    Reason.INVALID, reasonOf(machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd", period))));
+                    Reason.INVALID,
+                    reasonOf(machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "suspicious", period))));
         }
     }
 
@@ -112,7 +114,7 @@ class QuarantineHandlerTest {
         machine.join(machine.token(1, Role.PEER, 1), 1).orThrow();
         assertEquals(
                 Reason.LEVEL_TOO_LOW,
-                reasonOf(machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "odd", TWO_HOURS))));
+                reasonOf(machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS))));
     }
 
     @Test

@@ -44,7 +44,7 @@ class RecoverClusterTest {
     }
 
     private static RecoverCluster recover(long epoch, long survivor) {
-        return new RecoverCluster(epoch, NodeId.of(survivor), "two disks died");
+        return new RecoverCluster(epoch, NodeId.of(survivor), "two disks failed");
     }
 
     private long epoch() {
@@ -85,7 +85,7 @@ class RecoverClusterTest {
         assertEquals(machine.now, entry.time());
         assertEquals(NodeId.of(1).text(), entry.subject());
         assertEquals(
-                "epoch 2, dropped node2 (" + NodeId.of(2) + "), node3 (" + NodeId.of(3) + "): two disks died",
+                "epoch 2, dropped node2 (" + NodeId.of(2) + "), node3 (" + NodeId.of(3) + "): two disks failed",
                 entry.detail());
         assertTrue(machine.state.audit().isIntact());
     }

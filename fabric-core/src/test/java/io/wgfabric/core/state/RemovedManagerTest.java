@@ -33,7 +33,9 @@ class RemovedManagerTest {
         assertEquals(machine.state, restored);
         assertTrue(restored.removed().managers().containsKey(NodeId.of(2)));
         assertFalse(restored.removed().managers().containsKey(NodeId.of(1)));
-        assertFalse(restored.removed().managers().containsKey(NodeId.of(3)), "a peer never replicated");
+        assertFalse(
+                restored.removed().managers().containsKey(NodeId.of(3)),
+                "a removed peer must not be recorded as a removed manager");
     }
 
     @Test

@@ -89,24 +89,24 @@ class RoutingHandlerTest {
         assertEquals(Reason.INVALID, reasonOf(setTopology(Topology.HUB)));
         assertEquals(Reason.INVALID, reasonOf(setHub(1, true)));
         setEndpoints(1, "192.0.2.1");
-        assertEquals(Reason.INVALID, reasonOf(setHub(1, true)), "its own administrator has not offered it");
+        assertEquals(Reason.INVALID, reasonOf(setHub(1, true)), "a node must consent before it can become a hub");
         advertise(1, POOL).orThrow();
-        assertEquals(Reason.INVALID, reasonOf(approve(1, POOL)), "the fabric is no network behind a node");
+        assertEquals(Reason.INVALID, reasonOf(approve(1, POOL)), "a pool must not be approved as a subnet route");
         setHub(1, true).orThrow();
         setTopology(Topology.HUB).orThrow();
         assertTrue(netmap().isHubAndSpoke());
         assertTrue(member(1).isHub());
         assertFalse(member(2).isHub());
-        assertEquals(Reason.INVALID, reasonOf(setHub(1, false)), "the last one stays");
-        assertEquals(Reason.INVALID, reasonOf(advertise(1, OFFICE)), "the last one stays willing");
+        assertEquals(Reason.INVALID, reasonOf(setHub(1, false)), "the last hub must not be demoted");
+        assertEquals(Reason.INVALID, reasonOf(advertise(1, OFFICE)), "the last hub must not withdraw its consent");
         setTopology(Topology.MESH).orThrow();
         advertise(1, OFFICE).orThrow();
-        assertFalse(member(1).isHub(), "who is not willing any more is none");
+        assertFalse(member(1).isHub(), "a node that withdraws its consent must stop being a hub");
         advertise(1, POOL).orThrow();
         setHub(1, true).orThrow();
         setHub(1, false).orThrow();
         assertFalse(member(1).isHub());
-        assertNull(netmap().topology(), "as it was first written");
+        assertNull(netmap().topology(), "the default topology must be omitted from the netmap");
     }
 
     @Test
@@ -137,7 +137,7 @@ class RoutingHandlerTest {
         approve(1, OFFICE).orThrow();
         assertEquals(List.of(OFFICE), member(1).routes());
         advertise(1, LAB).orThrow();
-        assertNull(member(1).routes(), "what is offered no longer is approved no longer");
+        assertNull(member(1).routes(), "a route that is no longer advertised must lose its approval");
     }
 
     @Test

@@ -103,7 +103,9 @@ class SpokeNetmapTest {
         assertFalse(members(netmapFor(2)).contains(NodeId.of(3)));
         assertTrue(members(netmapFor(1)).containsAll(Set.of(NodeId.of(1), NodeId.of(2), NodeId.of(3))));
         assertTrue(netmapFor(2).netmap().isFor(NodeId.of(2)));
-        assertFalse(netmapFor(2).netmap().isFor(NodeId.of(1)), "the hub would lose the others");
+        assertFalse(
+                netmapFor(2).netmap().isFor(NodeId.of(1)),
+                "a spoke's netmap must not be valid for the hub, which would lose its other peers");
     }
 
     @Test
@@ -115,7 +117,7 @@ class SpokeNetmapTest {
         machine.apply(SYSTEM, new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)))
                 .orThrow();
         PublishedNetmap spoke2Netmap = netmapFor(2);
-        assertEquals(List.of(), filter(2), "nobody has the tag");
+        assertEquals(List.of(), filter(2), "the filter must be empty while no node has the tag");
 
         machine.join(token, 4).orThrow();
         assertSame(spoke2Netmap, netmapFor(2));
@@ -124,7 +126,7 @@ class SpokeNetmapTest {
         assertEquals(
                 List.of(new FilterRule(List.of(node(4).addresses().get(0).toPrefix()), null, rule.ports())), filter(2));
         assertEquals(List.of(), filter(3));
-        assertEquals(List.of(), filter(1), "the hub makes its own of the rules");
+        assertEquals(List.of(), filter(1), "the hub compiles its own filter from the policy rules");
     }
 
     private List<FilterRule> filter(long node) {
@@ -147,7 +149,7 @@ class SpokeNetmapTest {
         assertNotSame(hubNetmap, netmapFor(1));
         assertTrue(SpokeNetmapFactory.affects(view(), node(3), node(1)));
         assertFalse(SpokeNetmapFactory.affects(view(), node(3), node(2)));
-        assertTrue(SpokeNetmapFactory.affects(view(), node(1), node(2)), "a hub concerns everybody");
+        assertTrue(SpokeNetmapFactory.affects(view(), node(1), node(2)), "a change to a hub must affect every spoke");
 
         setEndpoint(1, "192.0.2.9");
 
@@ -161,7 +163,10 @@ class SpokeNetmapTest {
                 .orThrow();
 
         assertEquals(List.of(OFFICE), netmapFor(2).netmap().routesViaHubs());
-        assertEquals(List.of(), netmapFor(1).netmap().routesViaHubs(), "a hub sees whose they are");
+        assertEquals(
+                List.of(),
+                netmapFor(1).netmap().routesViaHubs(),
+                "a hub gets routes from its members, not from routesBeyondHubs");
     }
 
     @Test

@@ -196,7 +196,9 @@ class StateMachineDeterminismTest {
             assertTrue(holder == null || holder.equals(state.nodeTable().names().get(name)), context);
         });
         assertEquals(keys, state.nodeTable().keys().keySet(), context);
-        assertTrue(!(rekeysSpare && usesSpare), "a spare plane gets a key while it may carry a pair: " + context);
+        assertTrue(
+                !(rekeysSpare && usesSpare),
+                "a spare interface is being rekeyed while it may carry traffic: " + context);
         for (Token token : state.tokens().values()) {
             assertTrue(token.uses() == 0 || token.used() <= token.uses(), context);
             for (NodeId member : token.nodes()) {
@@ -209,7 +211,7 @@ class StateMachineDeterminismTest {
         List<AuditEntry> entries = new ArrayList<>(state.auditEntries());
         Bytes previousHash = Bytes.of(new byte[32]);
         for (AuditEntry entry : entries) {
-            assertTrue(AuditChain.verify(previousHash, entry), "entry " + entry.number());
+            assertTrue(AuditChain.verify(previousHash, entry), "invalid hash in audit entry " + entry.number());
             previousHash = entry.hash();
         }
         assertEquals(previousHash, state.audit().lastHash());

@@ -147,6 +147,6 @@ public final class TestStateMachine {
         if (outcome instanceof Outcome.Rejected rejected) {
             return rejected.rejection().reason();
         }
-        throw new AssertionError("it was accepted: " + outcome);
+        throw new AssertionError("expected a rejection, but got " + outcome);
     }
 }

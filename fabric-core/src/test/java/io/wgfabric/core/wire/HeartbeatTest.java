@@ -42,9 +42,13 @@ class HeartbeatTest {
         Predicate<NodeId> isOffline = NodeId.of(2)::equals;
         assertTrue(awaiting(7, List.of(NodeId.of(2))).isConvergedAt(target, isOffline));
         assertFalse(awaiting(7, List.of(NodeId.of(2), NodeId.of(3))).isConvergedAt(target, isOffline));
-        assertFalse(awaiting(6, List.of(NodeId.of(2))).isConvergedAt(target, isOffline), "it has not heard of it");
-        assertFalse(awaiting(7, List.of()).isConvergedAt(target, isOffline), "something else keeps it");
-        assertFalse(awaiting(7, null).isConvergedAt(target, isOffline), "an agent of old says nothing");
+        assertFalse(
+                awaiting(6, List.of(NodeId.of(2))).isConvergedAt(target, isOffline),
+                "node has not applied the target revision");
+        assertFalse(
+                awaiting(7, List.of()).isConvergedAt(target, isOffline),
+                "something other than a pending handshake prevents convergence");
+        assertFalse(awaiting(7, null).isConvergedAt(target, isOffline), "an older agent does not report awaited peers");
         assertTrue(awaiting(7, null).isConvergedAt(new StateVersion(1, new Revision(3)), isOffline));
     }
 

@@ -89,7 +89,7 @@ public final class ConnectionManager implements AutoCloseable {
         this.resolver = new PeerAddressResolver(config.members());
         this.transport = new NettyTransport(config, handshake.member(), this::onOpened);
         this.resolverExecutor = Executors.newSingleThreadScheduledExecutor(
-                new DefaultThreadFactory("fabric-names-" + handshake.member(), true));
+                new DefaultThreadFactory("fabric-resolver-" + handshake.member(), true));
     }
 
     /**
@@ -112,7 +112,7 @@ public final class ConnectionManager implements AutoCloseable {
         if (dialTarget == null
                 && channel.remoteAddress() instanceof InetSocketAddress remote
                 && !config.sourceFilter().test(remote.getAddress())) {
-            authorizer.recordRejection(remote.getHostString(), "no member connects from there");
+            authorizer.recordRejection(remote.getHostString(), "source address is not allowed");
             connection.abort();
         }
         evictExcessHandshake();
@@ -140,7 +140,7 @@ public final class ConnectionManager implements AutoCloseable {
         try {
             tick();
         } catch (RuntimeException e) {
-            LOG.log(System.Logger.Level.ERROR, self() + ": a look at the connections failed", e);
+            LOG.log(System.Logger.Level.ERROR, "Periodic connection check failed on member " + self(), e);
         }
     }
 
@@ -230,10 +230,11 @@ public final class ConnectionManager implements AutoCloseable {
                 return true;
             }
         } catch (RuntimeException e) {
-            LOG.log(System.Logger.Level.WARNING, self() + " cannot tell who may connect", e);
+            LOG.log(System.Logger.Level.WARNING, "Member " + self() + " failed to authorize a connection", e);
             return false;
         }
-        authorizer.recordRejection(memberId.orElse("a certificate of no member"), "it is no member, or was removed");
+        authorizer.recordRejection(
+                memberId.orElse("unidentified peer"), "not a cluster member, or removed from the cluster");
         return false;
     }
 
@@ -245,14 +246,21 @@ public final class ConnectionManager implements AutoCloseable {
         String member = remote.member();
         PeerAddressResolver.DialTarget target = connection.dialTarget();
         if (!remote.group().equals(local.group())) {
-            LOG.log(System.Logger.Level.DEBUG, "{0} belongs to {1}", connection, remote.group());
+            LOG.log(
+                    System.Logger.Level.DEBUG,
+                    "Rejecting {0}: it belongs to a different cluster or epoch ({1})",
+                    connection,
+                    remote.group());
             connection.closeGracefully();
         } else if (config.tls() != null && !authenticatedMember(connection).equals(Optional.of(member))) {
-            authorizer.recordRejection(authenticatedMember(connection).orElse(""), "it calls itself " + member);
+            authorizer.recordRejection(
+                    authenticatedMember(connection).orElse(""),
+                    "claimed member ID " + member + " does not match its certificate");
             connection.abort();
         } else if (member.equals(local.member())) {
             if (remote.incarnation() != local.incarnation()) {
-                authorizer.recordRejection(member, "another process runs as this member; end one of them");
+                authorizer.recordRejection(
+                        member, "another process is running with the same member ID; stop one of them");
             } else if (target != null) {
                 target.onConnected(member);
             }
@@ -271,8 +279,9 @@ public final class ConnectionManager implements AutoCloseable {
         }
         authorizer.recordRejection(
                 remote.member(),
-                "it belongs to another founding of the cluster. The one that was founded by mistake, mostly the"
-                        + " younger, is stopped, gets an empty data directory, and starts again while others run");
+                "it belongs to a separately bootstrapped cluster with the same name; stop"
+                        + " the member that was bootstrapped by mistake (usually the newer one), empty"
+                        + " its data directory and restart it while the others are running");
         return true;
     }
 
@@ -363,7 +372,7 @@ public final class ConnectionManager implements AutoCloseable {
     }
 
     void onKeepaliveTimeout(PeerConnection connection) {
-        LOG.log(System.Logger.Level.INFO, "{0}: {1} is silent; a new connection is tried", self(), connection);
+        LOG.log(System.Logger.Level.INFO, "Member {0}: {1} is not responding; reconnecting", self(), connection);
     }
 
     void onError(PeerConnection connection, Throwable cause) {

@@ -36,6 +36,6 @@ public enum FrameType {
                 return type;
             }
         }
-        throw new IllegalArgumentException("unknown kind of frame " + code);
+        throw new IllegalArgumentException("unknown frame type " + code);
     }
 }

@@ -57,8 +57,7 @@ public record Handshake(String group, String member, long incarnation, long boot
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
             int version = in.readUnsignedByte();
             if (version != VERSION) {
-                throw new IOException(
-                        "it speaks version " + version + " of the managers' protocol, this one " + VERSION);
+                throw new IOException("unsupported manager protocol version " + version + "; expected " + VERSION);
             }
             return new Handshake(in.readUTF(), in.readUTF(), in.readLong(), in.readLong(), in.readUTF(), in.readInt());
         }

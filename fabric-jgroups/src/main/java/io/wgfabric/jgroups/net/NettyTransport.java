@@ -93,7 +93,7 @@ final class NettyTransport implements AutoCloseable {
                 .awaitUninterruptibly();
         if (!bindFuture.isSuccess()) {
             throw new IOException(
-                    "cannot listen at " + address + ": " + bindFuture.cause().getMessage(), bindFuture.cause());
+                    "cannot listen on " + address + ": " + bindFuture.cause().getMessage(), bindFuture.cause());
         }
     }
 

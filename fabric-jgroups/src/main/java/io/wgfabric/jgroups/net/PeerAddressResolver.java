@@ -110,7 +110,7 @@ final class PeerAddressResolver {
             }
             allResolved = resolved.keySet().containsAll(current);
         } catch (RuntimeException e) {
-            LOG.log(System.Logger.Level.WARNING, "the list of members could not be had", e);
+            LOG.log(System.Logger.Level.WARNING, "Failed to get the list of member addresses", e);
         }
     }
 
@@ -125,10 +125,7 @@ final class PeerAddressResolver {
         } catch (UnknownHostException e) {
             System.Logger.Level level =
                     unresolvable.add(name) ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG;
-            LOG.log(
-                    level,
-                    "{0}, where another member may be, has no address; it is looked up again",
-                    name.getHostString());
+            LOG.log(level, "Cannot resolve manager address {0}; retrying", name.getHostString());
         }
     }
 

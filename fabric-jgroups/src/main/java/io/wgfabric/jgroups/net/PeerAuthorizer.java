@@ -44,7 +44,7 @@ public final class PeerAuthorizer {
     public void recordRejection(String member, String reason) {
         rejections.increment();
         if (loggedPeers.size() < MAX_LOGGED_PEERS && loggedPeers.add(member)) {
-            LOG.log(System.Logger.Level.WARNING, "what {0} sends is dropped: {1}", member, reason);
+            LOG.log(System.Logger.Level.WARNING, "Dropping messages from {0}: {1}", member, reason);
         }
     }
 

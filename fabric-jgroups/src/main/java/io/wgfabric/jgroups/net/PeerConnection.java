@@ -141,10 +141,10 @@ final class PeerConnection extends ChannelDuplexHandler {
             } else if (current.withBootstrapId(received.bootstrapId()).equals(received)) {
                 manager.onHandshakeUpdate();
             } else {
-                throw new IOException("it has become somebody else");
+                throw new IOException("peer changed its identity after the handshake");
             }
         } else if (current == null) {
-            throw new IOException("it did not say who it is");
+            throw new IOException("peer sent a frame before its handshake");
         } else if (type != FrameType.PONG && type != FrameType.PING) {
             manager.onFrame(this, current.member(), type, payload);
         }
@@ -217,6 +217,6 @@ final class PeerConnection extends ChannelDuplexHandler {
     @Override
     public String toString() {
         Handshake current = handshake;
-        return (current == null ? "somebody" : current.member()) + " at " + channel.remoteAddress();
+        return (current == null ? "unidentified peer" : current.member()) + " at " + channel.remoteAddress();
     }
 }

@@ -59,7 +59,8 @@ final class FollowerRole {
         long expectedIndex = previousIndex + 1;
         for (RaftEntry entry : request.entries()) {
             if (entry.index() != expectedIndex++) {
-                throw new IllegalStateException("entry " + entry.index() + " out of order in a message of " + from);
+                throw new IllegalStateException(
+                        "entry " + entry.index() + " is out of order in an append request from " + from);
             }
             appendIfAbsent(entry);
         }
@@ -108,10 +109,10 @@ final class FollowerRole {
     }
 
     private IllegalStateException divergenceError(long index, long term) {
-        return new IllegalStateException("the leader has term " + term + " at index " + index + ", which is committed"
-                + " here with term " + core.log.term(index)
-                + ": this member's data belong to another cluster or history; remove it from the voters, move its data"
-                + " directory away and let it join again");
+        return new IllegalStateException("log conflict at committed index " + index + ": the leader has term " + term
+                + ", the local log has term " + core.log.term(index)
+                + "; this member's data belongs to another cluster or history; remove it from"
+                + " the voters, move its data directory aside and rejoin the cluster");
     }
 
     /**
@@ -143,7 +144,7 @@ final class FollowerRole {
             return;
         }
         if (request.size() > core.settings.maxSnapshotBytes()) {
-            throw new IllegalStateException("a snapshot of " + request.size() + " bytes is over the limit");
+            throw new IllegalStateException("snapshot of " + request.size() + " bytes exceeds the size limit");
         }
         IncomingSnapshot current = incoming;
         if (current == null || !current.matches(from, request)) {

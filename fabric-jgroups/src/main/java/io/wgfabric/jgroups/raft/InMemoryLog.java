@@ -45,10 +45,11 @@ final class InMemoryLog {
 
     void append(RaftEntry entry) {
         if (entry.index() != lastIndex() + 1) {
-            throw new IllegalStateException("entry " + entry.index() + " after " + lastIndex());
+            throw new IllegalStateException("cannot append entry " + entry.index() + " after index " + lastIndex());
         }
         if (entry.term() < lastTerm()) {
-            throw new IllegalStateException("term " + entry.term() + " after " + lastTerm());
+            throw new IllegalStateException(
+                    "cannot append an entry of term " + entry.term() + " after term " + lastTerm());
         }
         entries.add(entry);
     }

@@ -97,8 +97,8 @@ public final class RaftCore {
         this.deliveredIndex = snapshot.index();
         this.commitIndex = Math.max(snapshot.index(), Math.min(state.commitIndex(), persistedIndex));
         if (log.baseIndex() > snapshot.index() || persistedIndex < snapshot.index()) {
-            throw new IllegalStateException("log " + log.baseIndex() + ".." + persistedIndex
-                    + " does not reach the snapshot at " + snapshot.index());
+            throw new IllegalStateException("log range " + log.baseIndex() + ".." + persistedIndex
+                    + " does not include snapshot index " + snapshot.index());
         }
         // Section 4.1: use the latest configuration in the log, or else the snapshot's. Only stored data counts.
         configurations.put(snapshot.index(), snapshot.configuration());
@@ -180,7 +180,7 @@ public final class RaftCore {
         } else if (event instanceof RaftEvent.SnapshotTaken taken) {
             onSnapshotTaken(taken);
         } else {
-            throw new IllegalArgumentException("unknown event " + event);
+            throw new IllegalArgumentException("unknown event type: " + event);
         }
     }
 
@@ -288,8 +288,8 @@ public final class RaftCore {
     /** Truncates a conflicting log suffix and reverts the configurations in it (section 4.1). */
     void truncateFrom(long index) {
         if (index <= commitIndex) {
-            throw new IllegalStateException("conflict at index " + index + ", at or below the commit index "
-                    + commitIndex + ": this member's data belong to another history of the cluster");
+            throw new IllegalStateException("log conflict at index " + index + ", at or below commit index "
+                    + commitIndex + ": this member's data belongs to a different history of the cluster");
         }
         log.truncateFrom(index);
         configurations.tailMap(index, true).clear();

@@ -42,7 +42,7 @@ public record RaftEntry(long index, long term, Kind kind, long origin, long requ
                     return kind;
                 }
             }
-            throw new IllegalArgumentException("unknown kind of entry " + code);
+            throw new IllegalArgumentException("unknown entry kind " + code);
         }
     }
 

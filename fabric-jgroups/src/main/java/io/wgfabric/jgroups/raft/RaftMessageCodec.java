@@ -68,7 +68,7 @@ public final class RaftMessageCodec {
         } else if (message instanceof ReadmitRequest m) {
             return allocate(READMIT, m.term(), 8).putLong(m.token()).array();
         }
-        throw new IllegalArgumentException("unknown message " + message);
+        throw new IllegalArgumentException("unknown message type: " + message);
     }
 
     private static ByteBuffer allocate(byte type, long term, int bodyBytes) {
@@ -119,7 +119,7 @@ public final class RaftMessageCodec {
     public static RaftMessage decode(ByteBuffer in) {
         int version = in.get();
         if (version != VERSION) {
-            throw new IllegalArgumentException("unknown version " + version + " of a message");
+            throw new IllegalArgumentException("unsupported message version " + version);
         }
         byte type = in.get();
         long term = in.getLong();
@@ -132,7 +132,7 @@ public final class RaftMessageCodec {
             case SNAPSHOT_RESPONSE -> new SnapshotResponse(term, in.getLong(), in.getLong(), in.getLong());
             case TIMEOUT_NOW -> new TimeoutNow(term);
             case READMIT -> new ReadmitRequest(term, in.getLong());
-            default -> throw new IllegalArgumentException("unknown type " + type + " of a message");
+            default -> throw new IllegalArgumentException("unknown message type " + type);
         };
     }
 
@@ -169,7 +169,7 @@ public final class RaftMessageCodec {
     private static byte[] readBytes(ByteBuffer in) {
         int length = in.getInt();
         if (length < 0 || length > in.remaining()) {
-            throw new IllegalArgumentException("a field of " + length + " bytes in a message");
+            throw new IllegalArgumentException("invalid field length " + length + " in message");
         }
         byte[] bytes = new byte[length];
         in.get(bytes);

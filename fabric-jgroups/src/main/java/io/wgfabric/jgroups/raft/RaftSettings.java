@@ -30,10 +30,10 @@ public record RaftSettings(
 
     public RaftSettings {
         if (heartbeatMillis < 1 || electionMillis < MIN_HEARTBEATS_PER_TIMEOUT * heartbeatMillis) {
-            throw new IllegalArgumentException("the election timeout must be at least three heartbeats");
+            throw new IllegalArgumentException("election timeout must be at least three heartbeat intervals");
         }
         if (electionDoublings < 0 || electionDoublings > 10) {
-            throw new IllegalArgumentException("the election timeout may be doubled 0 to 10 times");
+            throw new IllegalArgumentException("electionDoublings must be between 0 and 10");
         }
     }
 

@@ -28,7 +28,7 @@ public final class VoterConfiguration {
 
     public static VoterConfiguration of(Collection<String> voters) {
         if (voters.size() > MAX_VOTERS) {
-            throw new IllegalArgumentException("at most " + MAX_VOTERS + " voters");
+            throw new IllegalArgumentException("a configuration can have at most " + MAX_VOTERS + " voters");
         }
         return new VoterConfiguration(new TreeSet<>(voters));
     }
@@ -96,7 +96,7 @@ public final class VoterConfiguration {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         int version = in.get();
         if (version != VERSION) {
-            throw new IllegalArgumentException("unknown version " + version + " of a configuration");
+            throw new IllegalArgumentException("unsupported configuration version " + version);
         }
         int count = in.get();
         TreeSet<String> voters = new TreeSet<>();

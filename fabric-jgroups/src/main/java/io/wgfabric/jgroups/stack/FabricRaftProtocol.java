@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * {@link io.wgfabric.jgroups.raft.RaftCore}. It takes RAFT's place in the stack and implements its API, but none of
  * RAFT's own log, election or commit code runs. The ELECTION and REDIRECT protocols are not needed.
  */
-@MBean(description = "Raft, decided by a consensus core of its own")
+@MBean(description = "Raft protocol backed by the WireGuard Fabric consensus core")
 public final class FabricRaftProtocol extends RAFT {
     private static final System.Logger LOG = System.getLogger(FabricRaftProtocol.class.getName());
 
@@ -88,7 +88,11 @@ public final class FabricRaftProtocol extends RAFT {
     public void handleView(View newView) {
         view = newView;
         if (duplicatesInView(newView)) {
-            LOG.log(System.Logger.Level.WARNING, "two members have one id, or one has just restarted: {0}", newView);
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "Duplicate member ID in JGroups view {0}; either a member"
+                            + " has just restarted or two members share an ID",
+                    newView);
         }
     }
 
@@ -107,7 +111,7 @@ public final class FabricRaftProtocol extends RAFT {
     @Override
     public RAFT stateMachine(@Nullable StateMachine machine) {
         if (running && machine != null) {
-            throw new IllegalStateException("set the state machine before the log is started");
+            throw new IllegalStateException("the state machine must be set before the log is started");
         }
         state_machine = machine;
         return this;
@@ -186,13 +190,13 @@ public final class FabricRaftProtocol extends RAFT {
     /** Always throws, because only the Raft thread may access the log. */
     @Override
     public void logEntries(ObjLongConsumer<LogEntry> function) {
-        throw new UnsupportedOperationException("the log is read by the member alone");
+        throw new UnsupportedOperationException("direct access to log entries is not supported");
     }
 
     /** Always throws, like {@link #logEntries}. */
     @Override
     public long logSizeInBytes() {
-        throw new UnsupportedOperationException("the log is read by the member alone");
+        throw new UnsupportedOperationException("reading the log size in bytes is not supported");
     }
 
     @Override
@@ -218,7 +222,8 @@ public final class FabricRaftProtocol extends RAFT {
     public CompletableFuture<byte[]> setAsync(
             byte[] buffer, int offset, int length, boolean internal, @Nullable Options options) {
         if (internal) {
-            return CompletableFuture.failedFuture(new UnsupportedOperationException("use addServer and removeServer"));
+            return CompletableFuture.failedFuture(new UnsupportedOperationException(
+                    "internal commands are not supported; use addServer or removeServer"));
         }
         return setAsync(buffer, offset, length, options);
     }

@@ -70,11 +70,11 @@ public final class JGroupsTransport extends TP {
     /** Validates a JGroups message from a member and queues it for processing. */
     void onPeerMessage(String from, byte[] payload) {
         if (payload.length > MAX_MESSAGE_BYTES) {
-            authorizer.recordRejection(from, "a message of JGroups has " + payload.length + " bytes");
+            authorizer.recordRejection(from, "JGroups message is too large (" + payload.length + " bytes)");
             return;
         }
         if (!JGroupsMessageFilter.isAllowed(payload)) {
-            authorizer.recordRejection(from, "a message of JGroups has something in it that its members do not say");
+            authorizer.recordRejection(from, "JGroups message has a disallowed type, header or payload");
             return;
         }
         receiveExecutor.execute(() -> {
@@ -130,7 +130,7 @@ public final class JGroupsTransport extends TP {
             if (source != null && authenticated != null && authenticated.equals(Utils.extractRaftId(source))) {
                 return true;
             }
-            authorizer.recordRejection(String.valueOf(authenticated), "it sent a message under another's name");
+            authorizer.recordRejection(String.valueOf(authenticated), "JGroups message has a forged sender address");
             return false;
         }
     }

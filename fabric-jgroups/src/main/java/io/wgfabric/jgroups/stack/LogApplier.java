@@ -180,7 +180,7 @@ public final class LogApplier implements Runnable {
 
     private void apply(RaftEntry entry) {
         if (entry.index() != appliedIndex + 1) {
-            throw new IllegalStateException("entry " + entry.index() + " is to be applied after " + appliedIndex);
+            throw new IllegalStateException("cannot apply entry " + entry.index() + " after index " + appliedIndex);
         }
         if (entry.term() > appliedTerm) {
             appliedTerm = entry.term();
@@ -189,7 +189,7 @@ public final class LogApplier implements Runnable {
         if (entry.kind() == RaftEntry.Kind.COMMAND) {
             byte[] result = replica.apply(entry.index(), entry.data());
             appliedIndex = entry.index();
-            proposals.onApplied(entry, Objects.requireNonNull(result, "a replica must answer every command"));
+            proposals.onApplied(entry, Objects.requireNonNull(result, "replica returned null for a command"));
         } else if (entry.kind() == RaftEntry.Kind.CONFIGURATION) {
             configuration = VoterConfiguration.decode(entry.data());
         }
@@ -248,7 +248,7 @@ public final class LogApplier implements Runnable {
     private void onSnapshotWritten() {
         writingSnapshot = false;
         if (failures > 0) {
-            LOG.log(System.Logger.Level.INFO, "snapshots can be written again, and the log is cut");
+            LOG.log(System.Logger.Level.INFO, "Snapshot written after earlier failures; log compaction has resumed");
         }
         failures = 0;
     }
@@ -261,8 +261,8 @@ public final class LogApplier implements Runnable {
         if (failures == 1) {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "no snapshot can be written, so the log grows until its disk is full and this member halts: free"
-                            + " space there; it is tried again on its own, at least every 10 minutes: {0}",
+                    "Cannot write snapshot: {0}. Free up disk space, or the log will grow until the"
+                            + " disk is full and this member halts. Retrying at least every 10 minutes",
                     cause.getMessage());
         }
     }

@@ -11,20 +11,19 @@ final class NoLeaderMessage {
     static String of(LogStatus status) {
         int voters = status.voters().size();
         if (voters == 0) {
-            return "this manager has not got the log from the others yet, and knows no leader; writes are refused until"
-                    + " it does";
+            return "this manager has not received the Raft log yet and has no"
+                    + " known leader; writes are rejected until it catches up";
         }
         SortedSet<String> unreachable = new TreeSet<>(status.voters());
         unreachable.removeAll(status.connected());
         int quorum = voters / 2 + 1;
         int needed = unreachable.size() - (voters - quorum);
         if (needed <= 0) {
-            return "the managers have elected no leader although " + (voters - unreachable.size()) + " of " + voters
-                    + " are connected; writes are refused until they have";
+            return "no leader elected although " + (voters - unreachable.size()) + " of " + voters
+                    + " managers are connected; writes are rejected until an election succeeds";
         }
-        return "no majority of the managers answers (" + unreachable.size() + " of " + voters + " unreachable: "
-                + String.join(", ", unreachable) + "); writes are refused until "
-                + (needed == 1 ? "one is" : needed + " are")
-                + " back";
+        return "no quorum (" + unreachable.size() + " of " + voters + " managers unreachable: "
+                + String.join(", ", unreachable) + "); writes are rejected until "
+                + (needed == 1 ? "1 more is" : needed + " more are") + " reachable";
     }
 }

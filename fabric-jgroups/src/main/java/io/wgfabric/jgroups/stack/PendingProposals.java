@@ -136,12 +136,12 @@ public final class PendingProposals {
         }
         if (pending.size() >= maxPending) {
             return CompletableFuture.failedFuture(new LogException(
-                    Outcome.NOT_APPLIED, "too many commands wait (" + maxPending + "); try again later"));
+                    Outcome.NOT_APPLIED, "too many pending commands (limit " + maxPending + "); retry later"));
         }
         if (pendingBytes.addAndGet(command.length) > MAX_PENDING_BYTES) {
             pendingBytes.addAndGet(-command.length);
             return CompletableFuture.failedFuture(
-                    new LogException(Outcome.NOT_APPLIED, "the commands that wait are too large; try again later"));
+                    new LogException(Outcome.NOT_APPLIED, "pending commands exceed the total size limit; retry later"));
         }
         long requestId = requestIds.incrementAndGet();
         PendingProposal proposal = new PendingProposal(command, nanoClock.getAsLong() + timeout.toNanos());
@@ -321,7 +321,9 @@ public final class PendingProposals {
                 fail(
                         proposal.future,
                         new LogException(
-                                Outcome.UNKNOWN, "this member was behind and got a snapshot; ask again under the id"));
+                                Outcome.UNKNOWN,
+                                "this member caught up from a snapshot that may include"
+                                        + " the command; retry with the same request ID"));
             }
         });
         onAppliedUpTo(meta.index());
@@ -390,8 +392,9 @@ public final class PendingProposals {
             fail(
                     proposal.future,
                     sent
-                            ? new LogException(Outcome.UNKNOWN, "not known to be committed within the timeout")
-                            : new LogException(Outcome.NOT_APPLIED, "no leader within the timeout"));
+                            ? new LogException(Outcome.UNKNOWN, "commit was not confirmed within the timeout")
+                            : new LogException(
+                                    Outcome.NOT_APPLIED, "no leader accepted the command within the timeout"));
         }
     }
 

@@ -66,7 +66,8 @@ final class PendingQueries {
      */
     PendingQuery submit(PendingQuery.Kind kind, String member, Duration timeout) {
         if (pending.size() >= maxPending) {
-            throw new LogException(Outcome.NOT_APPLIED, "too many reads wait (" + maxPending + "); try again later");
+            throw new LogException(
+                    Outcome.NOT_APPLIED, "too many pending reads (limit " + maxPending + "); retry later");
         }
         long now = nanoClock.getAsLong();
         PendingQuery query = new PendingQuery(requestIds.incrementAndGet(), kind, member, now + timeout.toNanos());
@@ -132,7 +133,7 @@ final class PendingQueries {
             query.index = response.index();
             completeIfApplied(query);
         } else if (reason == RejectReason.LAST_VOTER) {
-            fail(query, new LogException(Outcome.NOT_APPLIED, "the last voter cannot be removed"));
+            fail(query, new LogException(Outcome.NOT_APPLIED, "cannot remove the last voter"));
         } else {
             query.lastRejection = reason.name();
             query.nextAttemptNanos = Math.min(query.nextAttemptNanos, nanoClock.getAsLong() + RETRY_NANOS);
@@ -175,14 +176,15 @@ final class PendingQueries {
 
     private void expire(PendingQuery query) {
         String lastRejection = query.lastRejection;
-        String failure =
-                query.kind == PendingQuery.Kind.READ ? "no majority confirmed the read" : "the voters were not changed";
+        String failure = query.kind == PendingQuery.Kind.READ
+                ? "read was not confirmed by a quorum"
+                : "membership change did not complete";
         fail(
                 query,
                 new LogException(
                         query.hasNoEffect() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN,
                         failure + " within the timeout"
-                                + (lastRejection == null ? "" : "; last refusal: " + lastRejection)));
+                                + (lastRejection == null ? "" : "; last rejection: " + lastRejection)));
     }
 
     /** Fails the queries that no leader can have executed. */

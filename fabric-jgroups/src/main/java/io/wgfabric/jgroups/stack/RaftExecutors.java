@@ -32,7 +32,7 @@ final class RaftExecutors {
 
     RaftExecutors(String self) {
         this.self = self;
-        this.callbackExecutor = Executors.newSingleThreadExecutor(threadFactory("answer"));
+        this.callbackExecutor = Executors.newSingleThreadExecutor(threadFactory("callback"));
         this.snapshotExecutor = Executors.newSingleThreadExecutor(threadFactory("snapshot"));
         this.timer = Executors.newSingleThreadScheduledExecutor(threadFactory("timer"));
     }
@@ -85,7 +85,7 @@ final class RaftExecutors {
             try {
                 var unused = timer.schedule(task, tickMillis, TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException e) {
-                LOG.log(System.Logger.Level.DEBUG, "{0} is closed", self);
+                LOG.log(System.Logger.Level.DEBUG, "Not scheduling a timer tick: member {0} is closed", self);
             }
         }
     }
@@ -95,10 +95,7 @@ final class RaftExecutors {
         try {
             task.run();
         } catch (RuntimeException e) {
-            LOG.log(
-                    System.Logger.Level.ERROR,
-                    self + ": something that is done by the clock or by a listener failed",
-                    e);
+            LOG.log(System.Logger.Level.ERROR, "Timer task or listener failed on member " + self, e);
         }
     }
 

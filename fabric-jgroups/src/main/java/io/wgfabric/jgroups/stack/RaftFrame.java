@@ -55,7 +55,7 @@ public sealed interface RaftFrame {
         } else if (frame instanceof Datagram f) {
             return bytes(6, f.bytes());
         }
-        throw new IllegalArgumentException("unknown frame " + frame);
+        throw new IllegalArgumentException("unknown frame type: " + frame);
     }
 
     private static byte[] bytes(int type, byte[] tail, long... fields) {
@@ -77,7 +77,7 @@ public sealed interface RaftFrame {
         ByteBuffer in = ByteBuffer.wrap(bytes, offset, length);
         int version = in.get();
         if (version != VERSION) {
-            throw new IllegalArgumentException("unknown version " + version + " of a frame");
+            throw new IllegalArgumentException("unsupported frame version " + version);
         }
         int type = in.get();
         return switch (type) {
@@ -89,7 +89,7 @@ public sealed interface RaftFrame {
                         in.getLong(), queryKindOf(in.getLong()), new String(readRemaining(in), StandardCharsets.UTF_8));
             case 5 -> new QueryResponse(in.getLong(), rejectReasonOf(in.getLong()), in.getLong());
             case 6 -> new Datagram(readRemaining(in));
-            default -> throw new IllegalArgumentException("unknown type " + type + " of a frame");
+            default -> throw new IllegalArgumentException("unknown frame type " + type);
         };
     }
 
@@ -105,7 +105,7 @@ public sealed interface RaftFrame {
                 return kind;
             }
         }
-        throw new IllegalArgumentException("unknown kind of question " + code);
+        throw new IllegalArgumentException("unknown query kind " + code);
     }
 
     private static @Nullable RejectReason rejectReasonOf(long code) {

@@ -206,7 +206,7 @@ final class RaftLoop implements Runnable, EffectRunner.Callbacks {
                     Objects.equals(current.leader(), previous.leader())
                             ? System.Logger.Level.DEBUG
                             : System.Logger.Level.INFO,
-                    "{0} is {1} in term {2}; leader {3}, voters {4}",
+                    "Member {0} is {1} in term {2}; leader: {3}, voters: {4}",
                     self,
                     current.role(),
                     Long.toString(current.term()),

@@ -161,7 +161,10 @@ public final class RaftNode implements ConnectionManager.Listener {
             try {
                 result = JGroupsStack.createChannel(self, transport, connections::connected, raft);
             } catch (Exception e) {
-                throw new LogException(Outcome.NOT_APPLIED, self + " cannot make its channel: " + e.getMessage(), e);
+                throw new LogException(
+                        Outcome.NOT_APPLIED,
+                        "member " + self + " cannot create its JGroups channel: " + e.getMessage(),
+                        e);
             }
             channel = result;
         }
@@ -170,7 +173,7 @@ public final class RaftNode implements ConnectionManager.Listener {
 
     public synchronized void start(Replica target) {
         if (started || closed) {
-            throw new IllegalStateException("a log is started once");
+            throw new IllegalStateException("the log has already been started or closed");
         }
         started = true;
         replica = target;
@@ -181,7 +184,7 @@ public final class RaftNode implements ConnectionManager.Listener {
             releaseResources();
             throw e instanceof LogException logException
                     ? logException
-                    : new LogException(Outcome.NOT_APPLIED, self + " cannot start: " + e.getMessage(), e);
+                    : new LogException(Outcome.NOT_APPLIED, "member " + self + " cannot start: " + e.getMessage(), e);
         }
         executors.startTicking(TIMER_MILLIS, this::tick);
     }
@@ -243,7 +246,8 @@ public final class RaftNode implements ConnectionManager.Listener {
         } else {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "{0} founds no cluster, since others belong to one: it joins that one",
+                    "Member {0} is not bootstrapping a new cluster: other"
+                            + " members already have one; joining it instead",
                     self);
         }
     }
@@ -296,14 +300,14 @@ public final class RaftNode implements ConnectionManager.Listener {
         try {
             frame = RaftFrame.decode(payload, 0, payload.length);
         } catch (RuntimeException e) {
-            LOG.log(System.Logger.Level.WARNING, "a message of {0} was dropped: {1}", from, e.getMessage());
+            LOG.log(System.Logger.Level.WARNING, "Dropping malformed frame from {0}: {1}", from, e.getMessage());
             return;
         }
         boolean isRequest = frame instanceof RaftFrame.ForwardedProposal
                 || frame instanceof RaftFrame.QueryRequest
                 || frame instanceof RaftFrame.Datagram;
         if (isRequest ? !authorizer.maySendRequests(from) : !authorizer.mayReplicate(from)) {
-            authorizer.recordRejection(from, "it is no manager that the state knows");
+            authorizer.recordRejection(from, "not a known manager in the cluster state");
         } else if (frame instanceof RaftFrame.ConsensusMessage consensus) {
             mailbox.offer(new RaftEvent.MessageReceived(from, consensus.message()));
         } else if (frame instanceof RaftFrame.Datagram datagram) {
@@ -327,7 +331,7 @@ public final class RaftNode implements ConnectionManager.Listener {
         try {
             command = target.onProposal(from, proposal.command());
         } catch (RuntimeException e) {
-            authorizer.recordRejection(from, "no replica could apply its command: " + e.getMessage());
+            authorizer.recordRejection(from, "forwarded command is invalid: " + e.getMessage());
             return;
         }
         proposals.handleFrame(
@@ -385,7 +389,7 @@ public final class RaftNode implements ConnectionManager.Listener {
             }
             haltCause = cause;
         }
-        LOG.log(System.Logger.Level.ERROR, self + " halts: " + cause.getMessage(), cause);
+        LOG.log(System.Logger.Level.ERROR, "Halting member " + self + ": " + cause.getMessage(), cause);
         stopThreads();
         proposals.stop(cause);
         JChannel currentChannel = channel;
@@ -415,7 +419,8 @@ public final class RaftNode implements ConnectionManager.Listener {
         if (command.length > ReplicatedLog.MAX_COMMAND_BYTES) {
             return CompletableFuture.failedFuture(new LogException(
                     Outcome.NOT_APPLIED,
-                    "a command of " + command.length + " bytes; at most " + ReplicatedLog.MAX_COMMAND_BYTES));
+                    "command is too large: " + command.length + " bytes; must be at most "
+                            + ReplicatedLog.MAX_COMMAND_BYTES));
         }
         return withTimer(proposals.append(command, timeout));
     }
@@ -457,7 +462,7 @@ public final class RaftNode implements ConnectionManager.Listener {
     public CompletableFuture<Void> snapshot() {
         LogApplier logApplier = applier;
         if (logApplier == null || haltCause != null) {
-            return CompletableFuture.failedFuture(new LogException(Outcome.NOT_APPLIED, "this member does not run"));
+            return CompletableFuture.failedFuture(new LogException(Outcome.NOT_APPLIED, "this member is not running"));
         }
         return logApplier.submitSnapshot();
     }
@@ -504,8 +509,8 @@ public final class RaftNode implements ConnectionManager.Listener {
 
     public void broadcast(byte[] datagram) {
         if (datagram.length > ReplicatedLog.MAX_DATAGRAM_BYTES) {
-            throw new IllegalArgumentException(
-                    "a datagram of " + datagram.length + " bytes; at most " + ReplicatedLog.MAX_DATAGRAM_BYTES);
+            throw new IllegalArgumentException("datagram is too large: " + datagram.length + " bytes; must be at most "
+                    + ReplicatedLog.MAX_DATAGRAM_BYTES);
         }
         RaftFrame frame = new RaftFrame.Datagram(datagram);
         for (String id : connections.connected()) {
@@ -525,11 +530,11 @@ public final class RaftNode implements ConnectionManager.Listener {
         synchronized (haltLock) {
             wasRunning = haltCause == null;
             if (wasRunning) {
-                haltCause = new LogException(Outcome.UNKNOWN, self + " was closed");
+                haltCause = new LogException(Outcome.UNKNOWN, "member " + self + " was closed");
             }
         }
         stopThreads();
-        proposals.stop(new LogException(Outcome.UNKNOWN, self + " was closed"));
+        proposals.stop(new LogException(Outcome.UNKNOWN, "member " + self + " was closed"));
         releaseResources();
         if (wasRunning) {
             executors.notifyListeners();
@@ -575,7 +580,7 @@ public final class RaftNode implements ConnectionManager.Listener {
             try {
                 storage.close();
             } catch (IOException e) {
-                LOG.log(System.Logger.Level.WARNING, self + ": the log could not be closed", e);
+                LOG.log(System.Logger.Level.WARNING, "Failed to close the Raft log of member " + self, e);
             }
         }
     }

@@ -30,7 +30,7 @@ public final class StateMachineReplica implements Replica {
             byte[] result = machine.apply(command, 0, command.length, true);
             return result == null ? NULL_RESULT : result;
         } catch (Exception e) {
-            throw new IllegalStateException("the state machine failed at index " + index + ": " + e.getMessage(), e);
+            throw new IllegalStateException("state machine failed to apply index " + index + ": " + e.getMessage(), e);
         }
     }
 
@@ -41,7 +41,7 @@ public final class StateMachineReplica implements Replica {
         try (DataOutputStream out = new DataOutputStream(bytes)) {
             machine.writeContentTo(out);
         } catch (Exception e) {
-            throw new IllegalStateException("the state machine cannot write its content: " + e.getMessage(), e);
+            throw new IllegalStateException("state machine failed to write a snapshot: " + e.getMessage(), e);
         }
         return bytes::toByteArray;
     }
@@ -51,7 +51,7 @@ public final class StateMachineReplica implements Replica {
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(snapshot))) {
             machine.readContentFrom(in);
         } catch (Exception e) {
-            throw new IllegalStateException("the state machine cannot read its content: " + e.getMessage(), e);
+            throw new IllegalStateException("state machine failed to restore a snapshot: " + e.getMessage(), e);
         }
     }
 
@@ -59,7 +59,7 @@ public final class StateMachineReplica implements Replica {
     public void onHalt(Throwable cause) {
         LOG.log(
                 System.Logger.Level.ERROR,
-                "nothing more is applied to {0}",
+                "Member halted; no more commands will be applied to {0}",
                 machine.getClass().getName());
     }
 }

@@ -6,9 +6,8 @@ import java.io.IOException;
 public final class CorruptDataException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    static final String RECOVERY_HINT =
-            "; remove this member from the voters, move its data directory away and let it join"
-                    + " again (the other members have the data)";
+    static final String RECOVERY_HINT = "; remove this member from the voters, move its data directory aside"
+            + " and rejoin the cluster (the other members have the data)";
 
     public CorruptDataException(String message) {
         super(message + RECOVERY_HINT);

@@ -36,7 +36,8 @@ final class FileSystemDisk implements Disk {
         }
         if (fileLock == null) {
             channel.close();
-            throw new IOException(directory + " is in use by another process or member; give each its own directory");
+            throw new IOException(
+                    directory + " is in use by another process or member; each member needs its own data directory");
         }
         return new FileSystemDisk(directory, channel);
     }

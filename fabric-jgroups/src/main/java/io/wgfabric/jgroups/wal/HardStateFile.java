@@ -63,7 +63,7 @@ final class HardStateFile {
     /** Durably writes the term, vote and probation flag. */
     void write(long newTerm, @Nullable String newVote, boolean onProbation) throws IOException {
         if (newTerm < term) {
-            throw new IllegalArgumentException("the term cannot go back from " + term + " to " + newTerm);
+            throw new IllegalArgumentException("term cannot decrease from " + term + " to " + newTerm);
         }
         if (newTerm == term && vote != null && !vote.equals(newVote)) {
             throw new IllegalArgumentException("already voted for " + vote + " in term " + term);
@@ -88,7 +88,7 @@ final class HardStateFile {
         if (bytes.length < 25
                 || in.getInt() != MAGIC
                 || in.getInt(bytes.length - 4) != DurableFiles.crc(bytes, 0, bytes.length - 4)) {
-            throw new CorruptDataException(disk + "/" + file + ": term and vote are damaged");
+            throw new CorruptDataException(disk + "/" + file + ": term and vote file is corrupt");
         }
         term = in.getLong();
         String storedOwner = readString(in);
@@ -97,8 +97,8 @@ final class HardStateFile {
         vote = (flags & VOTED) != 0 ? votedFor : null;
         probation = (flags & PROBATION) != 0;
         if (!storedOwner.equals(owner)) {
-            throw new IOException(disk + "/" + file + ": the data belong to '" + storedOwner + "', not to '" + owner
-                    + "'; give this member its own data directory, or start it under its own name");
+            throw new IOException(disk + "/" + file + ": data belongs to '" + storedOwner + "', not '" + owner
+                    + "'; give this member its own data directory, or start it with its original ID");
         }
     }
 

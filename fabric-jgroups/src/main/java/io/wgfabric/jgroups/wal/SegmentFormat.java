@@ -174,15 +174,15 @@ final class SegmentFormat {
                 case BASE -> {
                     int version = in.getInt();
                     if (version < VERSION_WITHOUT_MARKERS || version > VERSION) {
-                        throw new CorruptDataException(
-                                "the log has format " + version + ", this program knows " + VERSION);
+                        throw new CorruptDataException("unsupported log format version " + version
+                                + "; the latest supported version is " + VERSION);
                     }
                     visitor.base(in.getLong(), in.getLong(), in.get() == 1);
                 }
                 case END -> {
                     // end of frame
                 }
-                default -> throw new CorruptDataException("the log has a record of unknown type " + type);
+                default -> throw new CorruptDataException("unknown log record type " + type);
             }
         }
     }

@@ -61,7 +61,7 @@ final class SegmentedLog implements Closeable {
     private void load(String file, boolean last) throws IOException {
         long number = Long.parseLong(file.substring(0, file.length() - SUFFIX.length()));
         if (!segments.isEmpty() && number != segments.get(segments.size() - 1).number() + 1) {
-            throw new CorruptDataException(path(file) + ": the segment of the log before this one is missing");
+            throw new CorruptDataException(path(file) + ": the preceding log segment is missing");
         }
         byte[] bytes = disk.read(file);
         SegmentLoader loader = new SegmentLoader(file, number);
@@ -75,7 +75,7 @@ final class SegmentedLog implements Closeable {
             size = SegmentFormat.validFrameSize(bytes, offset);
         }
         if (offset == 0 || (offset < bytes.length && !(last && SegmentFormat.isTorn(bytes, offset)))) {
-            throw new CorruptDataException(path(file) + ": the log is damaged at byte " + offset);
+            throw new CorruptDataException(path(file) + ": log is corrupt at offset " + offset);
         }
         if (last) {
             reopenForAppend(file, bytes, offset, end);
@@ -125,7 +125,7 @@ final class SegmentedLog implements Closeable {
         @Override
         public void entry(RaftEntry entry) {
             if (entry.index() <= baseIndex || entry.index() > lastIndex() + 1) {
-                problem = "entry " + entry.index() + " does not follow " + lastIndex();
+                problem = "entry " + entry.index() + " does not follow index " + lastIndex();
             } else {
                 dropFrom(entry.index());
                 entries.add(entry);
@@ -154,7 +154,7 @@ final class SegmentedLog implements Closeable {
                 baseTerm = term;
                 commitIndex = Math.min(commitIndex, index);
             } else if (index > lastIndex() || termAt(index) != term) {
-                problem = "the segment does not follow the one before it";
+                problem = "segment does not continue the previous segment";
             } else {
                 dropFrom(index + 1);
             }
@@ -165,7 +165,7 @@ final class SegmentedLog implements Closeable {
         private void check() {
             if (problem != null) {
                 throw new IllegalStateException(
-                        path(file) + ": the log is damaged: " + problem + CorruptDataException.RECOVERY_HINT);
+                        path(file) + ": log is corrupt: " + problem + CorruptDataException.RECOVERY_HINT);
             }
         }
     }
@@ -221,7 +221,7 @@ final class SegmentedLog implements Closeable {
         }
         long first = batch.get(0).index();
         if (first <= baseIndex || first > lastIndex() + 1) {
-            throw fail(new IOException("entry " + first + " does not follow " + lastIndex()));
+            throw fail(new IOException("cannot append entry " + first + " after index " + lastIndex()));
         }
         boolean overwritesOlderSegment =
                 first <= segments.get(segments.size() - 1).baseIndex();
@@ -240,7 +240,7 @@ final class SegmentedLog implements Closeable {
             return;
         }
         if (index <= baseIndex) {
-            throw fail(new IOException("index " + index + " is compacted"));
+            throw fail(new IOException("cannot truncate at index " + index + ": already compacted"));
         }
         if (index <= segments.get(segments.size() - 1).baseIndex()) {
             startSegment(index - 1, termAt(index - 1), false);
@@ -290,8 +290,8 @@ final class SegmentedLog implements Closeable {
         String file = String.format(Locale.ROOT, "%020d%s", number, SUFFIX);
         try {
             if (current != null) {
-                current.force(
-                        false); // sync the marker too, so that any later error in this segment counts as corruption
+                // Sync the marker too, so that any later error in this segment counts as corruption.
+                current.force(false);
                 current.close();
             }
             current = disk.create(file);
@@ -307,7 +307,8 @@ final class SegmentedLog implements Closeable {
     private void write(ByteBuffer frame) throws IOException {
         Disk.File output = current;
         if (failure != null || output == null) {
-            throw new IOException("the log in " + disk + " is closed after an error", failure);
+            throw new IOException(
+                    "cannot write to the log in " + disk + ": it is closed or an earlier write failed", failure);
         }
         try {
             currentBytes += frame.remaining();

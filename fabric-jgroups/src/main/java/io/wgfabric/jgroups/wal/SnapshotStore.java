@@ -87,7 +87,8 @@ public final class SnapshotStore {
         try {
             long free = disk.freeBytes();
             if (state.length > free / 2) { // leave room for the log to grow during the write
-                throw new IOException(state.length + " bytes would take more than half of the " + free + " free ones");
+                throw new IOException("snapshot of " + state.length + " bytes would use more than half of the " + free
+                        + " free bytes");
             }
             return replace(meta, state);
         } catch (IOException e) {
@@ -133,7 +134,7 @@ public final class SnapshotStore {
         byte[] state = new byte[Math.toIntExact(stored.size())];
         readFully(stored, 0, ByteBuffer.wrap(state));
         if (stored.checksum() != DurableFiles.crc(state, 0, state.length)) {
-            throw new CorruptDataException(path(stored.file()) + ": the snapshot's state does not match its checksum");
+            throw new CorruptDataException(path(stored.file()) + ": snapshot checksum mismatch");
         }
         verified = stored;
         return state;
@@ -163,7 +164,7 @@ public final class SnapshotStore {
     private void readFully(StoredSnapshot stored, long offset, ByteBuffer buffer) throws IOException {
         disk.read(stored.file(), stored.dataOffset() + offset, buffer);
         if (buffer.hasRemaining()) {
-            throw new CorruptDataException(path(stored.file()) + ": the snapshot is too short");
+            throw new CorruptDataException(path(stored.file()) + ": snapshot is truncated");
         }
     }
 
@@ -173,7 +174,7 @@ public final class SnapshotStore {
         disk.read(file, 0, header);
         header.flip();
         if (header.limit() < HEADER_BYTES + 4 || header.getInt() != MAGIC) {
-            throw new CorruptDataException(path(file) + ": this is no snapshot, or its beginning is damaged");
+            throw new CorruptDataException(path(file) + ": not a snapshot file, or its header is corrupt");
         }
         long index = header.getLong();
         long term = header.getLong();
@@ -182,12 +183,12 @@ public final class SnapshotStore {
         int checksum = header.getInt();
         int end = HEADER_BYTES + length;
         if (length < 0 || end + 4 > header.limit() || header.getInt(end) != DurableFiles.crc(header.array(), 0, end)) {
-            throw new CorruptDataException(path(file) + ": the snapshot's description is damaged");
+            throw new CorruptDataException(path(file) + ": snapshot header is corrupt");
         }
         byte[] configuration = new byte[length];
         header.get(configuration);
         if (fileSize != end + 4 + size) {
-            throw new CorruptDataException(path(file) + ": the snapshot has not the size that it should have");
+            throw new CorruptDataException(path(file) + ": snapshot file size does not match its header");
         }
         SnapshotMeta meta = new SnapshotMeta(index, term, VoterConfiguration.decode(configuration));
         return new StoredSnapshot(file, meta, end + 4L, size, checksum);

@@ -39,7 +39,7 @@ public final class WriteAheadLog implements Closeable {
         boolean hasData = !DurableFiles.list(disk, SegmentedLog.SUFFIX).isEmpty()
                 || !DurableFiles.list(disk, SnapshotStore.SUFFIX).isEmpty();
         if (hasData && !disk.exists(HARD_STATE_FILE)) {
-            throw new CorruptDataException(disk + ": there is a log but term and vote are missing");
+            throw new CorruptDataException(disk + ": the log exists but the term and vote file is missing");
         }
         this.hardState = HardStateFile.open(disk, HARD_STATE_FILE, owner);
         this.snapshots = new SnapshotStore(disk);
@@ -57,7 +57,7 @@ public final class WriteAheadLog implements Closeable {
         if (wal.log.droppedBytes() > SegmentFormat.SYNC_MARKER_BYTES) {
             LOG.log(
                     System.Logger.Level.INFO,
-                    "{0}: a crash cut off the last write, of which nobody had been told; its {1} bytes are dropped",
+                    "Discarded {1} bytes of an unacknowledged write that a crash interrupted in {0}",
                     directory,
                     Integer.toString(wal.log.droppedBytes()));
         }
@@ -86,8 +86,8 @@ public final class WriteAheadLog implements Closeable {
         SnapshotStore.StoredSnapshot stored = snapshots.latest();
         long index = stored == null ? 0 : stored.meta().index();
         if (log.baseIndex() > index) {
-            throw new CorruptDataException(disk + ": the log begins after index " + log.baseIndex()
-                    + " but the snapshot before it is " + (stored == null ? "missing" : "at index " + index));
+            throw new CorruptDataException(disk + ": the log starts after index " + log.baseIndex()
+                    + " but the latest snapshot is " + (stored == null ? "missing" : "at index " + index));
         }
         if (stored == null) {
             return;
@@ -133,7 +133,7 @@ public final class WriteAheadLog implements Closeable {
         }
         byte[] bytes = disk.read(BOOTSTRAP_ID_FILE);
         if (bytes.length != 12 || ByteBuffer.wrap(bytes).getInt(8) != DurableFiles.crc(bytes, 0, 8)) {
-            throw new CorruptDataException(disk + "/" + BOOTSTRAP_ID_FILE + " is damaged");
+            throw new CorruptDataException(disk + "/" + BOOTSTRAP_ID_FILE + " is corrupt");
         }
         return ByteBuffer.wrap(bytes).getLong();
     }
@@ -150,7 +150,7 @@ public final class WriteAheadLog implements Closeable {
     /** Bootstraps a new cluster by writing a first entry that makes this member the only voter. */
     public void bootstrap(String self) throws IOException {
         if (!isNew()) {
-            throw new IllegalStateException(disk + " has data already");
+            throw new IllegalStateException("cannot bootstrap: " + disk + " already contains data");
         }
         log.append(List.of(RaftEntry.configuration(1, 1, VoterConfiguration.of(List.of(self)))), 1);
         hardState.write(1, null);
@@ -170,7 +170,7 @@ public final class WriteAheadLog implements Closeable {
     /** Bootstraps a new cluster from a snapshot, with this member as the only voter. */
     public void bootstrap(String self, byte[] state) throws IOException {
         if (!isNew()) {
-            throw new IllegalStateException(disk + " has data already");
+            throw new IllegalStateException("cannot bootstrap: " + disk + " already contains data");
         }
         hardState.write(1, null);
         install(new SnapshotMeta(1, 1, VoterConfiguration.of(List.of(self))), state);

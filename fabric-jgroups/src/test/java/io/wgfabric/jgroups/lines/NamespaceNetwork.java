@@ -49,7 +49,7 @@ final class NamespaceNetwork implements AutoCloseable {
             network.runOnRouter("ip rule add from " + address(1) + " to " + address(2) + " blackhole");
             return Optional.empty();
         } catch (IOException e) {
-            return Optional.of("needs Linux, root, unshare and ip: " + e.getMessage());
+            return Optional.of("requires Linux, root, unshare and ip: " + e.getMessage());
         }
     }
 
@@ -76,7 +76,7 @@ final class NamespaceNetwork implements AutoCloseable {
                 .start();
         BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
         if (output.readLine() == null) {
-            throw new IOException("a machine did not start: see " + errorLog);
+            throw new IOException("host process failed to start; see " + errorLog);
         }
         String link = "line" + host;
         runOnRouter("ip link add " + link + " type veth peer name eth0 netns " + process.pid());

@@ -9,7 +9,7 @@ record NetworkLink(int low, int high) {
 
     NetworkLink {
         if (low >= high) {
-            throw new IllegalArgumentException("a line from " + low + " to " + high);
+            throw new IllegalArgumentException("link endpoints must be in ascending order: " + low + ", " + high);
         }
     }
 

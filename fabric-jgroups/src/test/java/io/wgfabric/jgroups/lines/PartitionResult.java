@@ -22,7 +22,7 @@ record PartitionResult(int members, List<NetworkLink> cut, Duration duration, Du
 
     static final int FOLLOWER = 3;
 
-    static final String HEADER = "MEMBERS  WATCHED   LONGEST GAP  LIMIT   RESULT    CUT";
+    static final String HEADER = "MEMBERS  DURATION  MAX OUTAGE   LIMIT   RESULT    CUT";
 
     boolean passed() {
         return outage.compareTo(limit) <= 0;
@@ -40,7 +40,7 @@ record PartitionResult(int members, List<NetworkLink> cut, Duration duration, Du
         }
         for (int position = 1; position <= members; position++) {
             if (cut.size() == members - 1 && cut.containsAll(NetworkLink.allOf(position, members))) {
-                return name(position) + " pulled";
+                return name(position) + " isolated";
             }
         }
         return cut.stream()

@@ -187,7 +187,7 @@ final class PartitionTestCluster implements AutoCloseable {
                     .map(member -> member.state.toString())
                     .collect(Collectors.joining("\n"));
             throw new IllegalStateException(
-                    "the members did not agree within " + TIMEOUT + "; they said\n" + reports, e);
+                    "members did not converge within " + TIMEOUT + "; last status of each:\n" + reports, e);
         }
     }
 

@@ -47,7 +47,9 @@ class SilentPartitionTest {
             PartitionResult leader =
                     cluster.partition(NetworkLink.allOf(PartitionResult.LEADER, 3), PARTITION_DURATION, MAX_OUTAGE);
             assertPassed(follower, leader);
-            assertTrue(recoveryTime.compareTo(MAX_OUTAGE) < 0, "a healed line was used again after " + recoveryTime);
+            assertTrue(
+                    recoveryTime.compareTo(MAX_OUTAGE) < 0,
+                    "catching up over the restored links took too long: " + recoveryTime);
         }
     }
 

@@ -48,7 +48,7 @@ class PeerAddressResolverTest {
         assertSame(target, resolver.targets().get(1));
         assertEquals("a", target.member);
         resolver.addGossiped("b", ONE);
-        assertNull(target.member, "the address has changed hands");
+        assertNull(target.member, "the address now belongs to another member");
     }
 
     @Test

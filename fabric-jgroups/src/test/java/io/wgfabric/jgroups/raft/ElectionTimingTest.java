@@ -49,8 +49,8 @@ class ElectionTimingTest {
         long idleMessages = cluster.countMessagesDuring(2_400);
 
         // Each heartbeat consists of two requests and two responses.
-        assertTrue(activeMessages >= 4 * 2_400 / 75, activeMessages + " messages just after a command");
-        assertTrue(idleMessages <= 4 * 2_400 / 100, idleMessages + " messages at rest");
+        assertTrue(activeMessages >= 4 * 2_400 / 75, "too few messages just after a command: " + activeMessages);
+        assertTrue(idleMessages <= 4 * 2_400 / 100, "too many messages while idle: " + idleMessages);
         cluster.run(60_000);
         assertEquals(0, cluster.getAndResetElections());
 
@@ -62,9 +62,9 @@ class ElectionTimingTest {
     @Test
     void failoverTimeScalesWithLatency() {
         long worst = worstOutage(3, 75);
-        assertTrue(worst <= 1_500, "150 ms there and back: " + worst + " ms");
+        assertTrue(worst <= 1_500, "outage at 150 ms round-trip time: " + worst + " ms");
         worst = worstOutage(3, 250);
-        assertTrue(worst <= 5_000, "500 ms there and back: " + worst + " ms");
+        assertTrue(worst <= 5_000, "outage at 500 ms round-trip time: " + worst + " ms");
     }
 
     private static int electionsUnderCpuStarvation(RaftSettings settings) {
@@ -89,8 +89,10 @@ class ElectionTimingTest {
     void adaptiveTimeoutReducesElectionsUnderCpuStarvation() {
         int fixed = electionsUnderCpuStarvation(FIXED);
         int adaptive = electionsUnderCpuStarvation(SETTINGS);
-        assertTrue(fixed >= 10, "the machine is not starved: " + fixed);
-        assertTrue(4 * adaptive <= fixed, adaptive + " elections in five minutes, " + fixed + " with a fixed timing");
+        assertTrue(fixed >= 10, "too few elections with fixed timing to show starvation: " + fixed);
+        assertTrue(
+                4 * adaptive <= fixed,
+                adaptive + " elections in five minutes with adaptive timing, " + fixed + " with fixed timing");
     }
 
     /** Every upgrade transfers leadership. If that raised the election timeout, later outages would be longer. */

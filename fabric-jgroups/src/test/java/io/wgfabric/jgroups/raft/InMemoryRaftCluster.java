@@ -217,7 +217,7 @@ final class InMemoryRaftCluster {
         }
     }
 
-    /** Sends snapshot chunks and takes new snapshots, like {@code SnapshotFiles} and {@code Applier}. */
+    /** Sends snapshot chunks and takes new snapshots, like {@code SnapshotStore} and {@code LogApplier}. */
     private void processSnapshots(String from, RaftEffects effects) {
         SimulatedNode node = node(from);
         node.pinnedSnapshot =
@@ -257,7 +257,7 @@ final class InMemoryRaftCluster {
     private SimulatedNode node(String id) {
         SimulatedNode node = nodes.get(id);
         if (node == null) {
-            throw new IllegalArgumentException(id + " does not run");
+            throw new IllegalArgumentException("member " + id + " is not running");
         }
         return node;
     }

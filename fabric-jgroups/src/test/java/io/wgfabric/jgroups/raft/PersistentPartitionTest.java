@@ -58,16 +58,16 @@ class PersistentPartitionTest {
                 }
             }
         }
-        String pattern = members + " members, lines " + Long.toBinaryString(links) + ", seed " + seed;
+        String pattern = members + " members, links " + Long.toBinaryString(links) + ", seed " + seed;
         cluster.run(4_000);
         long outage = cluster.getAndResetLongestOutage();
-        assertTrue(outage <= MAX_OUTAGE_MILLIS, pattern + ": nothing was decided for " + outage + " ms");
+        assertTrue(outage <= MAX_OUTAGE_MILLIS, pattern + ": no commits for " + outage + " ms");
         cluster.getAndResetElections();
         cluster.run(3_000);
-        assertEquals(0, cluster.getAndResetElections(), pattern + ": leaders come and go");
+        assertEquals(0, cluster.getAndResetElections(), pattern + ": leadership is unstable");
         assertTrue(
                 cluster.getAndResetLongestOutage() <= SETTINGS.electionMillis(),
-                pattern + ": nothing is decided for a while");
+                pattern + ": commits stalled after recovery");
     }
 
     private static long symmetric(int members, long pairs) {
@@ -99,7 +99,7 @@ class PersistentPartitionTest {
                 }
             }
         }
-        assertTrue(checked > 20, "patterns: " + checked);
+        assertTrue(checked > 20, "too few patterns checked: " + checked);
     }
 
     @Test

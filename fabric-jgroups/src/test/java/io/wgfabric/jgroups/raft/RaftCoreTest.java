@@ -130,9 +130,9 @@ class RaftCoreTest {
         now += SETTINGS.electionMillis();
         step(core);
         receive(core, "x", new VoteResponse(2, true, true));
-        assertSame(Role.PRE_CANDIDATE, core.role(), "a stranger");
+        assertSame(Role.PRE_CANDIDATE, core.role(), "a non-voter's pre-vote must not count");
         receive(core, "b", new VoteResponse(3, true, true));
-        assertSame(Role.PRE_CANDIDATE, core.role(), "another round");
+        assertSame(Role.PRE_CANDIDATE, core.role(), "a pre-vote for another term must not count");
         receive(core, "b", new VoteResponse(2, true, true));
         assertSame(Role.CANDIDATE, core.role());
         receive(core, "b", new VoteResponse(1, false, true));
@@ -248,7 +248,7 @@ class RaftCoreTest {
         IllegalStateException failure = assertThrows(
                 IllegalStateException.class,
                 () -> receive(core, "b", new AppendRequest(3, 0, 1, 1, 2, List.of(command(2, 3)))));
-        assertTrue(String.valueOf(failure.getMessage()).contains("let it join"), failure.getMessage());
+        assertTrue(String.valueOf(failure.getMessage()).contains("rejoin the cluster"), failure.getMessage());
     }
 
     @Test
@@ -335,7 +335,7 @@ class RaftCoreTest {
         step(core, new RaftEvent.MembershipChange("d", false, "token"));
         step(core, new RaftEvent.LogPersisted(3));
         receive(core, "d", new AppendResponse(2, 0, true, 3, 0));
-        assertEquals(2, core.commitIndex(), "a and d are no majority of a, b, c");
+        assertEquals(2, core.commitIndex(), "a and d are not a quorum of a, b, c");
         RaftEffects effects = receive(core, "b", new AppendResponse(2, 0, true, 3, 0));
         assertEquals(3, core.commitIndex());
         assertEquals(List.of(new RaftEffects.QueryResult("token", null, 3)), effects.queryResults());
@@ -403,7 +403,7 @@ class RaftCoreTest {
                 .queryResults()
                 .isEmpty());
         RaftEffects effects = receive(core, "b", new AppendResponse(2, 0, true, 2, 0));
-        assertTrue(effects.queryResults().isEmpty(), "that answer was on its way before the round began");
+        assertTrue(effects.queryResults().isEmpty(), "a response sent before the read round must not confirm the read");
         AppendRequest heartbeat = (AppendRequest) messagesTo("c", effects).get(0);
         effects = receive(core, "c", new AppendResponse(2, heartbeat.round(), false, 1, 0));
         assertEquals(List.of(new RaftEffects.QueryResult("read", null, 2)), effects.queryResults());
@@ -490,7 +490,7 @@ class RaftCoreTest {
         }
         step(core, new RaftEvent.LogPersisted(3));
         receive(core, "b", new AppendResponse(3, 0, true, 3, 0));
-        assertSame(Role.LEADER, core.role(), "b alone is no majority of b, c");
+        assertSame(Role.LEADER, core.role(), "b alone is not a quorum of b, c");
         receive(core, "c", new AppendResponse(3, 0, true, 3, 0));
         assertEquals(3, core.commitIndex());
         assertSame(Role.FOLLOWER, core.role());

@@ -73,7 +73,7 @@ final class RaftTranscriptTest {
             case "pull" -> isolated.add(id);
             case "heal" -> isolated.clear();
             case "deliver" -> deliver();
-            default -> throw new IllegalArgumentException("no such step: " + words[1]);
+            default -> throw new IllegalArgumentException("unknown transcript command: " + words[1]);
         }
     }
 
@@ -92,7 +92,7 @@ final class RaftTranscriptTest {
             RaftEffects.OutboundMessage send = envelope.send();
             if (!isolated.contains(envelope.from()) && !isolated.contains(send.to())) {
                 String text =
-                        send.message().toString().replaceAll("Entry\\[index=(\\d+), term=(\\d+).*?@\\w+]", "$1/$2");
+                        send.message().toString().replaceAll("RaftEntry\\[index=(\\d+), term=(\\d+).*?@\\w+]", "$1/$2");
                 print(envelope.from() + " -> " + send.to() + " "
                         + text.replaceAll(", (round=0|hint=0|(pre|transfer)=false)", ""));
                 step(send.to(), new RaftEvent.MessageReceived(envelope.from(), send.message()));

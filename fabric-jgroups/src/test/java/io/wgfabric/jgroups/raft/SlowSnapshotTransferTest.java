@@ -31,11 +31,11 @@ class SlowSnapshotTransferTest {
             cluster.startEmpty(id);
             cluster.limitBandwidth(id, 10);
             cluster.run(2_000);
-            assertEquals(0, cluster.core(id).commitIndex(), "this line is not slow");
+            assertEquals(0, cluster.core(id).commitIndex(), "the snapshot arrived too quickly for a slow link");
         }
         cluster.run(10_000);
         for (String id : List.of("x", "y")) {
-            assertTrue(lag(cluster, id) < 20, id + " lacks " + lag(cluster, id) + " entries");
+            assertTrue(lag(cluster, id) < 20, id + " lags by " + lag(cluster, id) + " entries");
         }
     }
 
@@ -55,10 +55,10 @@ class SlowSnapshotTransferTest {
         assertTrue(
                 cluster.core(cluster.leader()).baseIndex()
                         > cluster.core(isolated).lastIndex(),
-                "it needs no snapshot");
+                "the isolated member must be far enough behind to need a snapshot");
         cluster.reconnect();
         cluster.run(2_000);
-        assertTrue(lag(cluster, isolated) < 20, isolated + " lacks " + lag(cluster, isolated) + " entries");
+        assertTrue(lag(cluster, isolated) < 20, isolated + " lags by " + lag(cluster, isolated) + " entries");
     }
 
     @Test
@@ -71,10 +71,10 @@ class SlowSnapshotTransferTest {
         long base = leader.baseIndex();
         cluster.kill("x");
         cluster.run(3_000);
-        assertEquals(base, leader.baseIndex(), "it may come back");
+        assertEquals(base, leader.baseIndex(), "entries must be retained while the member may still return");
         cluster.run(110 * RaftSettings.defaults().electionMillis());
         assertTrue(
                 leader.lastIndex() - leader.baseIndex() <= 110,
-                "the log has " + leader.baseIndex() + ".." + leader.lastIndex());
+                "log was not compacted: it spans " + leader.baseIndex() + ".." + leader.lastIndex());
     }
 }

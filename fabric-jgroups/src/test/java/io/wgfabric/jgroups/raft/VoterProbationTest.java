@@ -64,7 +64,7 @@ class VoterProbationTest {
                 messagesTo("c", receive("c", new VoteRequest(3, false, false, 3, 2))));
         RaftEntry tokenEntry = new RaftEntry(4, 4, RaftEntry.Kind.NOOP, 7, 0, new byte[0]);
         RaftEffects effects = receive("b", new AppendRequest(4, 0, 3, 2, 4, List.of(tokenEntry)));
-        assertNull(hardStateAfterProbation(effects), "it is not on disk");
+        assertNull(hardStateAfterProbation(effects), "probation must not end before the token entry is persisted");
         effects = core.step(now, List.of(new RaftEvent.LogPersisted(4)));
         assertEquals(new RaftEffects.HardState(4, null, false), effects.hardState());
         now += 10 * SETTINGS.electionMillis();
@@ -105,7 +105,7 @@ class VoterProbationTest {
         cluster.run(5_000);
         cluster.getAndResetLongestOutage();
         cluster.run(1_000);
-        assertTrue(cluster.getAndResetLongestOutage() < 500, "three voters reach each other");
+        assertTrue(cluster.getAndResetLongestOutage() < 500, "the three connected voters must keep committing");
     }
 
     private static RaftEffects.@Nullable HardState hardStateAfterProbation(RaftEffects effects) {
@@ -128,7 +128,10 @@ class VoterProbationTest {
         assertEquals(new RaftEffects.HardState(2, null, false), effects.hardState());
         RaftEntry added = RaftEntry.configuration(3, 2, VoterConfiguration.of(List.of("a", "b")));
         effects = receive("b", new AppendRequest(2, 6, 2, 2, 2, List.of(added)));
-        assertEquals(List.of(new AppendResponse(2, 6, true, 3, 0)), messagesTo("b", effects), "b needs it to commit");
+        assertEquals(
+                List.of(new AppendResponse(2, 6, true, 3, 0)),
+                messagesTo("b", effects),
+                "the new voter must acknowledge the entry so that b can commit it");
     }
 
     @Test
@@ -143,7 +146,7 @@ class VoterProbationTest {
         cluster.getAndResetLongestOutage();
         cluster.kill(leader);
         cluster.run(2_000);
-        assertTrue(cluster.getAndResetLongestOutage() < 1_000, "the other two go on, which needs its vote");
+        assertTrue(cluster.getAndResetLongestOutage() < 1_000, "the readmitted voter must help elect a new leader");
     }
 
     @Test

@@ -36,6 +36,6 @@ final class ClientRequest {
     @Override
     public String toString() {
         return command
-                + (acknowledged ? " acknowledged" : rejectReason == null ? " pending" : " refused: " + rejectReason);
+                + (acknowledged ? " acknowledged" : rejectReason == null ? " pending" : " rejected: " + rejectReason);
     }
 }

@@ -174,7 +174,8 @@ final class FabricScenarioMember implements ScenarioMember {
 
     private void apply(RaftEntry entry) {
         if (entry.index() != appliedIndex + 1) {
-            throw new IllegalStateException(id + " is to apply " + entry.index() + " after " + appliedIndex);
+            throw new IllegalStateException(
+                    "member " + id + " cannot apply entry " + entry.index() + " after index " + appliedIndex);
         }
         appliedIndex = entry.index();
         appliedTerm = entry.term();
@@ -361,7 +362,7 @@ final class FabricScenarioMember implements ScenarioMember {
         cluster.runUntil(() -> cluster.leader() != null && !id.equals(cluster.leader()));
         String successor = cluster.leader();
         if (successor == null || successor.equals(id)) {
-            request.reject("nobody took over");
+            request.reject("leadership transfer failed");
             return;
         }
         ClientRequest[] last = {cluster.changeMembership(successor, id, false)};

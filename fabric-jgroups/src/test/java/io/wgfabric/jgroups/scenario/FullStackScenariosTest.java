@@ -133,7 +133,9 @@ class FullStackScenariosTest {
             List<String> applied = replicaOfC.commands();
             assertEquals(replicaOfB.commands(), applied);
             assertTrue(applied.containsAll(acknowledged));
-            assertTrue(acknowledged.size() > COMMANDS / 2, "the new leader has taken over: " + acknowledged.size());
+            assertTrue(
+                    acknowledged.size() > COMMANDS / 2,
+                    "too few commands acknowledged after failover: " + acknowledged.size());
             for (String command : applied) {
                 assertEquals(1, Collections.frequency(applied, command), command);
             }

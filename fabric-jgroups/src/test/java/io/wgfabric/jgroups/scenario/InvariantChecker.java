@@ -30,7 +30,7 @@ final class InvariantChecker {
     void onLeaderElected(String member, long term) {
         String other = leaders.putIfAbsent(term, member);
         if (other != null && !other.equals(member)) {
-            report(ViolationType.TWO_LEADERS, other + " and " + member + " in term " + term);
+            report(ViolationType.TWO_LEADERS, other + " and " + member + " were both leader in term " + term);
         }
     }
 
@@ -42,7 +42,8 @@ final class InvariantChecker {
             String expected = position < history.size() ? history.get(position) : "nothing";
             report(
                     ViolationType.DIVERGED,
-                    member + " applied " + command + " where " + expected + " was applied before");
+                    member + " applied '" + command + "' at a position where another member applied '" + expected
+                            + "'");
         }
     }
 
@@ -54,14 +55,20 @@ final class InvariantChecker {
     void onAcknowledged(String command, long stored, int voters) {
         acknowledged.add(command);
         if (stored <= voters / 2) {
-            report(ViolationType.MINORITY_COMMIT, command + " was acknowledged with " + stored + " of " + voters);
+            report(
+                    ViolationType.MINORITY_COMMIT,
+                    "command '" + command + "' was acknowledged while stored on only " + stored + " of " + voters
+                            + " voters");
         }
     }
 
     void onRead(String member, Set<String> acknowledgedBefore, List<String> observed) {
         for (String command : acknowledgedBefore) {
             if (!observed.contains(command)) {
-                report(ViolationType.STALE_READ, member + " read " + observed + ", without " + command);
+                report(
+                        ViolationType.STALE_READ,
+                        "read on " + member + " returned " + observed + ", missing acknowledged command '" + command
+                                + "'");
             }
         }
     }

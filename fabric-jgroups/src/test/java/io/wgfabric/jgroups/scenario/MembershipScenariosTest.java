@@ -102,12 +102,12 @@ class MembershipScenariosTest extends ScenarioTestBase {
         cluster().bootstrap("A", "B", "C");
         leaveAndStop("A");
         cluster().elect("B", "C");
-        cluster().expectProgress("by two");
+        cluster().expectProgress("with two voters");
         cluster().advance(2200);
         String leader = cluster().leader();
         assertTrue(leader != null);
         leaveAndStop(leader);
-        cluster().expectProgress("by one");
+        cluster().expectProgress("with one voter");
         cluster().verify();
     }
 

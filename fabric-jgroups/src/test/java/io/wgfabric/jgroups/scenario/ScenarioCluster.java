@@ -70,7 +70,7 @@ final class ScenarioCluster implements AutoCloseable {
     }
 
     ScenarioMember member(String id) {
-        return Objects.requireNonNull(running.get(id), id + " is not up");
+        return Objects.requireNonNull(running.get(id), "member " + id + " is not running");
     }
 
     // ---- members
@@ -93,7 +93,7 @@ final class ScenarioCluster implements AutoCloseable {
     /** Starts a member, promotes it to voter once it has caught up, and waits for the change to propagate. */
     void join(String id) {
         start(id);
-        String marker = id + " may join";
+        String marker = "catch-up marker for " + id;
         String leader = Objects.requireNonNull(leader());
         runUntil(() -> member(leader).storedCommands().contains(marker)
                 || write(marker).isAcknowledged());
@@ -107,7 +107,7 @@ final class ScenarioCluster implements AutoCloseable {
         });
         advance(PROPAGATION_MILLIS);
         if (!member(id).voters().contains(id)) {
-            throw new IllegalStateException(id + " does not join");
+            throw new IllegalStateException("member " + id + " failed to join");
         }
     }
 
@@ -122,7 +122,7 @@ final class ScenarioCluster implements AutoCloseable {
             running.put(
                     id, memberFactory.start(id, directory(id), Objects.requireNonNull(initialVoters.get(id)), this));
         } catch (Exception e) {
-            throw new IllegalStateException(id + " does not start", e);
+            throw new IllegalStateException("member " + id + " failed to start", e);
         }
     }
 
@@ -250,7 +250,7 @@ final class ScenarioCluster implements AutoCloseable {
             }
             deliverNow(envelope);
         }
-        throw new IllegalStateException("the members do not stop talking");
+        throw new IllegalStateException("message exchange did not terminate");
     }
 
     private void deliverNow(Envelope envelope) {
@@ -365,7 +365,7 @@ final class ScenarioCluster implements AutoCloseable {
     /** Retries a command on the current leader until it is acknowledged or five seconds have passed. */
     ClientRequest write(String command) {
         ClientRequest[] last = {new ClientRequest(command)};
-        last[0].reject("nobody leads");
+        last[0].reject("no leader");
         runUntil(() -> {
             String leader = leader();
             if (last[0].isDone() && !last[0].isAcknowledged() && leader != null) {
@@ -379,7 +379,7 @@ final class ScenarioCluster implements AutoCloseable {
 
     /** Starts a linearizable read on one member, which must observe every command acknowledged so far. */
     ClientRequest read(String id) {
-        ClientRequest request = new ClientRequest("a read of " + id);
+        ClientRequest request = new ClientRequest("read on " + id);
         Set<String> acknowledged = checker.onAcknowledged();
         ScenarioMember member = member(id);
         runOnMember(
@@ -400,7 +400,7 @@ final class ScenarioCluster implements AutoCloseable {
     }
 
     ClientRequest leave(String id) {
-        ClientRequest request = new ClientRequest(id + " leaves");
+        ClientRequest request = new ClientRequest("leave " + id);
         ScenarioMember member = member(id);
         runOnMember(id, member, () -> member.leave(request));
         return request;
@@ -428,14 +428,14 @@ final class ScenarioCluster implements AutoCloseable {
     void expectStored(String id, ClientRequest... acknowledged) {
         for (ClientRequest request : acknowledged) {
             if (!storedCommands(id).contains(request.command())) {
-                checker.report(ViolationType.DELETED_ENTRY, id + " has lost " + request);
+                checker.report(ViolationType.DELETED_ENTRY, "member " + id + " lost a stored command: " + request);
             }
         }
     }
 
     void expectReplicating(String id) {
         if (member(id).appliedCommands().isEmpty()) {
-            checker.report(ViolationType.NO_PROGRESS, id + " has received nothing");
+            checker.report(ViolationType.NO_PROGRESS, "member " + id + " has not applied any command");
         }
     }
 
@@ -448,7 +448,8 @@ final class ScenarioCluster implements AutoCloseable {
     void expectProgress(String command) {
         if (!write(command).isAcknowledged()) {
             checker.report(
-                    ViolationType.NO_PROGRESS, command + " is not acknowledged within " + TIMEOUT_MILLIS + " ms");
+                    ViolationType.NO_PROGRESS,
+                    "command '" + command + "' was not acknowledged within " + TIMEOUT_MILLIS + " ms");
         }
     }
 
@@ -462,10 +463,12 @@ final class ScenarioCluster implements AutoCloseable {
         advance(3000);
         for (String command : checker.onAcknowledged()) {
             if (running.keySet().stream().noneMatch(id -> storedCommands(id).contains(command))) {
-                checker.report(ViolationType.LOST_WRITE, command + " is on no disk of " + running.keySet());
+                checker.report(
+                        ViolationType.LOST_WRITE,
+                        "acknowledged command '" + command + "' is not stored on any of " + running.keySet());
             }
         }
-        expectProgress("the last command");
+        expectProgress("final write");
         advance(2000);
         String leader = leader();
         if (leader != null) {
@@ -473,14 +476,16 @@ final class ScenarioCluster implements AutoCloseable {
             for (String command : checker.onAcknowledged()) {
                 if (state.stream().filter(command::equals).count() != 1) {
                     checker.report(
-                            ViolationType.LOST_WRITE, leader + " has not applied " + command + " once: " + state);
+                            ViolationType.LOST_WRITE,
+                            "leader " + leader + " did not apply '" + command + "' exactly once: " + state);
                 }
             }
             for (String id : running.keySet()) {
                 if (!member(id).appliedCommands().equals(state)) {
                     checker.report(
                             ViolationType.DIVERGED,
-                            id + " has " + member(id).appliedCommands() + ", the leader " + leader + " has " + state);
+                            "member " + id + " applied " + member(id).appliedCommands() + ", but leader " + leader
+                                    + " applied " + state);
                 }
             }
         }

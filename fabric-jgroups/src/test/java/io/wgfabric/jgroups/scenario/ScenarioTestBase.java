@@ -23,7 +23,9 @@ abstract class ScenarioTestBase {
     @BeforeEach
     void setUp(@TempDir(factory = TmpfsTempDirFactory.class) Path directory) {
         String implementation = System.getProperty("fabric.raft", "ours");
-        assertTrue(implementation.equals("ours") || implementation.equals("stock"), "fabric.raft is ours or stock");
+        assertTrue(
+                implementation.equals("ours") || implementation.equals("stock"),
+                "fabric.raft must be 'ours' or 'stock'");
         init(directory, implementation.equals("ours") ? FabricScenarioMember::new : UpstreamScenarioMember::new);
     }
 

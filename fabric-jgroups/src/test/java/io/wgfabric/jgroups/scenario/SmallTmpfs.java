@@ -47,7 +47,7 @@ final class SmallTmpfs implements AutoCloseable {
         } catch (IOException expected) {
             return;
         }
-        throw new IOException(directory + " is not full");
+        throw new IOException("failed to fill the tmpfs at " + directory);
     }
 
     void free() throws IOException {
@@ -61,7 +61,7 @@ final class SmallTmpfs implements AutoCloseable {
     @Override
     public void close() throws IOException {
         if (!run("umount", "--lazy", directory.toString())) {
-            throw new IOException(directory + " stays mounted");
+            throw new IOException("failed to unmount " + directory);
         }
     }
 }

@@ -89,7 +89,7 @@ class SnapshotScenariosTest extends ScenarioTestBase {
             }
             cluster().verify();
         }
-        assertTrue(operation > 3 && !crashed, operation + " operations");
+        assertTrue(operation > 3 && !crashed, "unexpected number of crash points: " + operation);
     }
 
     /** A member that caught up from a snapshot still has it, and the later entries, after a restart (section 5.1). */

@@ -56,7 +56,7 @@ class UpstreamRaftViolationsTest {
                 expectViolations(directory, membership, "s15", ViolationType.LOST_WRITE, ViolationType.DIVERGED),
                 expectViolations(directory, membership, "s16", ViolationType.NO_PROGRESS),
                 expectViolations(directory, elections, "s17", ViolationType.NO_PROGRESS),
-                expectViolations(directory, faults, "s18_aLeaderWhoseDiskFails", ViolationType.NO_PROGRESS),
+                expectViolations(directory, faults, "s18_leaderWithFailedDisk", ViolationType.NO_PROGRESS),
                 expectViolations(directory, faults, "s19", ViolationType.STALE_READ, ViolationType.MINORITY_COMMIT),
                 expectViolations(directory, faults, "t01", ViolationType.LOST_WRITE, ViolationType.MINORITY_COMMIT),
                 expectViolations(directory, snapshots, "t02", ViolationType.LOST_WRITE),
@@ -67,7 +67,7 @@ class UpstreamRaftViolationsTest {
     @Tag("host")
     DynamicTest upstreamDivergesOnFullDisk(@TempDir(factory = TmpfsTempDirFactory.class) Path directory) {
         return expectViolations(
-                directory, FaultScenariosTest.class, "s18_aLeaderWhoseDiskIsFull", ViolationType.DIVERGED);
+                directory, FaultScenariosTest.class, "s18_partialWriteOnFullDisk", ViolationType.DIVERGED);
     }
 
     private static DynamicTest expectViolations(
@@ -103,7 +103,7 @@ class UpstreamRaftViolationsTest {
         } finally {
             System.setErr(err);
         }
-        throw new AssertionError("stock has kept its promise");
+        throw new AssertionError("expected upstream jgroups-raft to violate an invariant, but it passed");
     }
 
     /** A request forwarded to a leader that then crashes never completes. */

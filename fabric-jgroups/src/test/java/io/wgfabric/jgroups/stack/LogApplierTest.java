@@ -67,7 +67,7 @@ class LogApplierTest {
 
         @Override
         public void restore(byte[] snapshot) {
-            throw new IllegalStateException("there is no snapshot");
+            throw new IllegalStateException("unexpected snapshot restore");
         }
 
         @Override
@@ -93,7 +93,7 @@ class LogApplierTest {
             applier.submit(backlog);
             assertTrue(applier.isBacklogged());
             assertFalse(mailbox.offer(entries) || mailbox.offer(command));
-            assertTrue(mailbox.offer(appendRequest(List.of())), "a heartbeat");
+            assertTrue(mailbox.offer(appendRequest(List.of())), "heartbeats must be accepted despite the backlog");
             applyLatch.countDown();
             await().atMost(Duration.ofSeconds(10)).until(() -> mailbox.offer(entries) && mailbox.offer(command));
             applier.stop();
@@ -141,11 +141,11 @@ class LogApplierTest {
                 int before = failures.get();
                 nanos.addAndGet(TimeUnit.SECONDS.toNanos(backoffSeconds) - 1);
                 applier.runPendingTasks();
-                assertEquals(before, failures.get(), "before " + backoffSeconds + " s are over");
+                assertEquals(before, failures.get(), "must not retry before " + backoffSeconds + " s");
                 nanos.incrementAndGet();
                 applier.runPendingTasks();
                 applier.runPendingTasks();
-                assertEquals(before + 1, failures.get(), "after " + backoffSeconds + " s");
+                assertEquals(before + 1, failures.get(), "must retry after " + backoffSeconds + " s");
             }
             applier.submit(List.of(command(2)));
             applier.runPendingTasks();
@@ -154,7 +154,7 @@ class LogApplierTest {
             nanos.addAndGet(TimeUnit.SECONDS.toNanos(600));
             applier.runPendingTasks();
             SnapshotStore.StoredSnapshot stored = wal.snapshots().latest();
-            assertEquals(2, stored == null ? 0 : stored.meta().index(), "nothing is in the way of this one");
+            assertEquals(2, stored == null ? 0 : stored.meta().index(), "the snapshot at the next index must succeed");
         }
     }
 
@@ -190,7 +190,7 @@ class LogApplierTest {
 
     private LogApplier applier(WriteAheadLog wal, Executor writer) {
         PendingProposals proposals = new PendingProposals(
-                "a", 7, 10, (member, frame) -> true, mailbox, Runnable::run, System::nanoTime, () -> "nobody");
+                "a", 7, 10, (member, frame) -> true, mailbox, Runnable::run, System::nanoTime, () -> "no quorum");
         return new LogApplier(
                 blockingReplica,
                 proposals,

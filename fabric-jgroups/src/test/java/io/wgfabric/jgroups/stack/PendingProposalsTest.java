@@ -43,7 +43,7 @@ class PendingProposalsTest {
     };
     private long nanos;
     private final PendingProposals proposals =
-            new PendingProposals("b", ORIGIN, 10, network, mailbox, Runnable::run, () -> nanos, () -> "nobody answers");
+            new PendingProposals("b", ORIGIN, 10, network, mailbox, Runnable::run, () -> nanos, () -> "no quorum");
 
     private void advance(long millis) {
         nanos += TimeUnit.MILLISECONDS.toNanos(millis);
@@ -76,7 +76,7 @@ class PendingProposalsTest {
         CompletableFuture<Void> lost = proposals.query(PendingQuery.Kind.READ, "", TIMEOUT);
         RaftFrame.QueryRequest oldRequest = assertInstanceOf(RaftFrame.QueryRequest.class, sent.get(0));
         PendingProposals restarted = new PendingProposals(
-                "b", ORIGIN << 32, 10, network, mailbox, Runnable::run, System::nanoTime, () -> "nobody answers");
+                "b", ORIGIN << 32, 10, network, mailbox, Runnable::run, System::nanoTime, () -> "no quorum");
         restarted.onLeadershipChanged(new PendingProposals.Leadership(1, "a"));
         CompletableFuture<Void> read = restarted.query(PendingQuery.Kind.READ, "", TIMEOUT);
         restarted.handleFrame("a", new RaftFrame.QueryResponse(oldRequest.requestId(), null, 0));
@@ -94,7 +94,7 @@ class PendingProposalsTest {
         proposals.onApplied(
                 new RaftEntry(8, 3, RaftEntry.Kind.COMMAND, ORIGIN + 1, forwarded.requestId(), COMMAND),
                 new byte[] {9});
-        assertFalse(result.isDone(), "another member's request of the same number");
+        assertFalse(result.isDone(), "another member's entry with the same request ID must not complete the command");
         proposals.onApplied(entry(9, 3, forwarded), new byte[] {1});
         assertArrayEquals(new byte[] {1}, result.join());
     }
@@ -105,7 +105,7 @@ class PendingProposalsTest {
         setLeader(3, "a");
         setLeader(4, "c");
         proposals.tick();
-        assertEquals(1, sent.size(), "it may be in the new leader's log");
+        assertEquals(1, sent.size(), "must not resend while the command may be in the new leader's log");
         proposals.onNewTermApplied(4);
         RaftFrame.ForwardedProposal resent = forwardedAt(1);
         assertEquals(4, resent.term());
@@ -135,7 +135,7 @@ class PendingProposalsTest {
         assertEquals(2, sent.size());
         proposals.handleFrame("a", rejected);
         proposals.tick();
-        assertEquals(2, sent.size(), "the second attempt was not refused");
+        assertEquals(2, sent.size(), "a stale rejection must not trigger another attempt");
         assertFalse(result.isDone());
     }
 
@@ -152,7 +152,7 @@ class PendingProposalsTest {
             last = assertInstanceOf(RaftFrame.ForwardedProposal.class, sent.get(sent.size() - 1));
             assertTrue(last.requestId() <= otherFrame.requestId(), "attempt " + i);
         }
-        assertTrue(sent.size() < 5_000, "it is not tried for ever");
+        assertTrue(sent.size() < 5_000, "the number of attempts must be bounded");
         proposals.onApplied(entry(9, 3, otherFrame), new byte[] {1});
         assertArrayEquals(new byte[] {1}, other.join());
         assertFalse(rejected.isDone());
@@ -165,7 +165,7 @@ class PendingProposalsTest {
         CompletableFuture<byte[]> result = proposals.append(COMMAND, TIMEOUT);
         setLeader(3, "a");
         advance(900);
-        assertEquals(1, sent.size(), "it is on its way");
+        assertEquals(1, sent.size(), "must not resend before the resend interval");
         advance(200);
         assertEquals(2, sent.size());
         assertEquals(forwardedAt(0).requestId(), forwardedAt(1).requestId());
@@ -190,10 +190,10 @@ class PendingProposalsTest {
         assertEquals(
                 List.of(new RaftFrame.ProposalRejection(3, 7 << 12), new RaftFrame.ProposalRejection(3, 7 << 12)),
                 sent,
-                "the first refusal may have been lost");
+                "the rejection must be repeated in case the first was lost");
         proposals.handleFrame("c", new RaftFrame.ForwardedProposal(4, 5, (7 << 12) + 1, COMMAND));
         proposals.handleFrame("c", first);
-        assertEquals(List.of("c"), drainProposers(), "an attempt that was given up comes late");
+        assertEquals(List.of("c"), drainProposers(), "a late duplicate of an earlier attempt must be dropped");
     }
 
     private List<String> drainProposers() {
@@ -226,12 +226,12 @@ class PendingProposalsTest {
             assertTrue(failure(rejected).isNoQuorum());
             assertSame(Outcome.NOT_APPLIED, failure(rejected).outcome());
         }
-        assertEquals(
-                "nobody answers", failure(proposals.append(COMMAND, TIMEOUT)).getMessage());
+        assertEquals("no quorum", failure(proposals.append(COMMAND, TIMEOUT)).getMessage());
         assertTrue(failure(proposals.query(PendingQuery.Kind.READ, "", TIMEOUT)).isNoQuorum());
         setLeader(3, "a");
-        assertFalse(proposals.append(COMMAND, TIMEOUT).isDone(), "somebody leads again");
-        assertEquals(1, sent.size(), "what was refused is not sent later");
+        assertFalse(
+                proposals.append(COMMAND, TIMEOUT).isDone(), "requests must be accepted once there is a leader again");
+        assertEquals(1, sent.size(), "rejected requests must not be sent later");
     }
 
     @Test
@@ -268,14 +268,13 @@ class PendingProposalsTest {
     @Test
     void noQuorumMessageListsUnreachableVoters() {
         assertEquals(
-                "no majority of the managers answers (2 of 3 unreachable: m-b, m-c); writes are refused until one is"
-                        + " back",
+                "no quorum (2 of 3 managers unreachable: m-b, m-c);" + " writes are rejected until 1 more is reachable",
                 NoLeaderMessage.of(status(Set.of("m-a", "m-b", "m-c"), Set.of("m-a", "m-x"))));
         assertTrue(NoLeaderMessage.of(status(Set.of("a", "b", "c", "d"), Set.of("a")))
-                .contains("until 2 are back"));
+                .contains("until 2 more are reachable"));
         assertTrue(NoLeaderMessage.of(status(Set.of("a", "b", "c"), Set.of("a", "b")))
-                .contains("2 of 3 are connected"));
-        assertTrue(NoLeaderMessage.of(status(Set.of(), Set.of("a"))).contains("not got the log"));
+                .contains("2 of 3 managers are connected"));
+        assertTrue(NoLeaderMessage.of(status(Set.of(), Set.of("a"))).contains("not received the Raft log"));
     }
 
     private static LogStatus status(Set<String> voters, Set<String> connected) {

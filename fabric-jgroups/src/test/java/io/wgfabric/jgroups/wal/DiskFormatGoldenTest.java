@@ -128,7 +128,7 @@ class DiskFormatGoldenTest {
             assertThrows(
                     CorruptDataException.class,
                     () -> new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES),
-                    "at " + offset);
+                    "bit flipped at offset " + offset);
         }
         byte[] torn = Arrays.copyOf(golden, 3000);
         Arrays.fill(torn, 2048, 3000, (byte) 1);

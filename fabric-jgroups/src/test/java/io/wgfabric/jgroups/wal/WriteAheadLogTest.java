@@ -66,7 +66,7 @@ class WriteAheadLogTest {
         }
         try (WriteAheadLog wal = open()) {
             PersistentState loaded = wal.persistentState();
-            assertEquals(4, loaded.term(), "the term of the last entry at least");
+            assertEquals(4, loaded.term(), "the restored term must be at least the term of the last entry");
             assertEquals(
                     List.of(2L, 2L, 2L, 3L, 4L, 4L),
                     loaded.entries().stream().map(RaftEntry::term).toList());
@@ -109,7 +109,7 @@ class WriteAheadLogTest {
         try (WriteAheadLog wal = open()) {
             wal.forceSingleVoter("a");
             assertEquals(4, wal.persistentState().term());
-            assertNull(wal.persistentState().vote(), "the vote of term 3 is not one of term 4");
+            assertNull(wal.persistentState().vote(), "the vote from term 3 must not carry over to term 4");
             assertEquals(2, wal.persistentState().entries().size());
         }
     }
@@ -130,7 +130,7 @@ class WriteAheadLogTest {
             System.arraycopy(extended, 0, torn, 0, length);
             Files.write(file, torn);
             try (WriteAheadLog wal = open()) {
-                assertEquals(2, wal.persistentState().entries().size(), "cut at " + length);
+                assertEquals(2, wal.persistentState().entries().size(), "truncated to " + length + " bytes");
             }
             assertEquals(original.length, Files.size(file));
         }
@@ -198,7 +198,10 @@ class WriteAheadLogTest {
         byte[] bytes = Files.readAllBytes(file);
         Arrays.fill(bytes, 512, 1024, (byte) 1);
         Files.write(file, bytes);
-        assertThrows(CorruptDataException.class, this::open, "the mark behind the last frame says that it was synced");
+        assertThrows(
+                CorruptDataException.class,
+                this::open,
+                "the sync marker proves that the last frame was synced, so it must be reported as corrupt");
     }
 
     @Test
@@ -214,11 +217,12 @@ class WriteAheadLogTest {
             corrupt[offset] ^= 0x10;
             Files.write(file, corrupt);
             if (offset < original.length - SegmentFormat.SYNC_MARKER_BYTES) {
-                IOException failure = assertThrows(IOException.class, this::open, "flipped at " + offset);
-                assertTrue(String.valueOf(failure.getMessage()).contains("let it join"), failure.getMessage());
+                IOException failure = assertThrows(IOException.class, this::open, "bit flipped at offset " + offset);
+                assertTrue(String.valueOf(failure.getMessage()).contains("rejoin the cluster"), failure.getMessage());
             } else {
                 try (WriteAheadLog wal = open()) {
-                    assertEquals(4, wal.persistentState().entries().size(), "a mark holds nothing");
+                    assertEquals(
+                            4, wal.persistentState().entries().size(), "a corrupt sync marker must not lose entries");
                 }
             }
         }
@@ -249,7 +253,7 @@ class WriteAheadLogTest {
             byte[] corrupt = original.clone();
             corrupt[offset] ^= 1;
             Files.write(file, corrupt);
-            assertThrows(IOException.class, this::open, "flipped at " + offset);
+            assertThrows(IOException.class, this::open, "bit flipped at offset " + offset);
         }
         Files.delete(file);
         assertThrows(CorruptDataException.class, this::open);
@@ -259,7 +263,7 @@ class WriteAheadLogTest {
     void rejectsDataOfAnotherMember() throws IOException {
         open().close();
         IOException failure = assertThrows(IOException.class, () -> WriteAheadLog.open(directory, "cluster/b"));
-        assertTrue(String.valueOf(failure.getMessage()).contains("belong to 'cluster/a'"), failure.getMessage());
+        assertTrue(String.valueOf(failure.getMessage()).contains("belongs to 'cluster/a'"), failure.getMessage());
     }
 
     @Test
@@ -345,7 +349,7 @@ class WriteAheadLogTest {
                             }
                         }
                     },
-                    "flipped at " + offset);
+                    "bit flipped at offset " + offset);
         }
         Files.delete(file);
         assertThrows(CorruptDataException.class, this::open);

@@ -162,7 +162,7 @@ public final class DeviceConfigWriter {
     }
 
     private String keyLine(String prefix) {
-        return privateKey == null ? line("# " + prefix, "the device's own key") : line(prefix, privateKey);
+        return privateKey == null ? line("# " + prefix, "<the device's private key>") : line(prefix, privateKey);
     }
 
     /** Returns a configuration line, or an empty string if the value is null: clients reject keys without a value. */

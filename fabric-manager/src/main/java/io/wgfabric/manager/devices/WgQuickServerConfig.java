@@ -57,7 +57,7 @@ public record WgQuickServerConfig(
             try {
                 return parse.apply(values.getOrDefault(key.toLowerCase(Locale.ROOT), ""));
             } catch (IllegalArgumentException e) {
-                throw parseError(line, key + " of this section is missing or cannot be read");
+                throw parseError(line, "missing or invalid " + key + " in this section");
             }
         }
 
@@ -90,7 +90,9 @@ public record WgQuickServerConfig(
                     .toList();
             if (addresses.isEmpty()) {
                 throw parseError(
-                        peer.line, "this peer has no single address in " + pools + "; is this the file of the server?");
+                        peer.line,
+                        "peer has no host address in " + pools
+                                + "; check that this is the server's configuration file");
             }
             String baseName = peer.name.isEmpty() ? toNodeName("device " + addresses.get(0)) : peer.name;
             String name = baseName;
@@ -148,7 +150,7 @@ public record WgQuickServerConfig(
                         pair[1].strip(),
                         (first, second) -> first + "," + second);
             } else {
-                throw parseError(lineNumber, "expected [Interface], [Peer], or KEY = VALUE after one of them");
+                throw parseError(lineNumber, "expected [Interface], [Peer], or KEY = VALUE inside a section");
             }
             comment = "";
         }
@@ -187,6 +189,6 @@ public record WgQuickServerConfig(
 
     @Override
     public String toString() {
-        return "ServerFile[" + peers.size() + " peers]";
+        return "WgQuickServerConfig[" + peers.size() + " peers]";
     }
 }

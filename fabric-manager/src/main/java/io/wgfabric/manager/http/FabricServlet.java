@@ -63,7 +63,7 @@ public final class FabricServlet extends HttpServlet {
 
         private HttpServletResponse activeResponse() throws IOException {
             if (complete) {
-                throw new IOException("the client has gone");
+                throw new IOException("client disconnected");
             }
             return out;
         }

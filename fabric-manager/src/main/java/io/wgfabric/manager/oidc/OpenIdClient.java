@@ -120,7 +120,7 @@ public final class OpenIdClient {
 
         @Override
         public String toString() {
-            return "Attempt[" + redirectUri + "]";
+            return "SignInAttempt[" + redirectUri + "]";
         }
     }
 
@@ -146,7 +146,7 @@ public final class OpenIdClient {
     /** Discovers a provider's endpoints (OpenID Connect Discovery 1.0 section 4). */
     public static OpenIdClient discover(String issuer, String clientId) throws IOException {
         if (!IdentityProvider.isSecureUrl(issuer)) {
-            throw new IOException("the identity provider " + issuer + " is not reached by https");
+            throw new IOException("identity provider " + issuer + " must use HTTPS");
         }
         OIDCProviderMetadata metadata;
         try {
@@ -160,7 +160,7 @@ public final class OpenIdClient {
     /** Returns the provider's browser sign-in URL (authorization code flow with PKCE, RFC 7636). */
     public URI authorizationUri(SignInAttempt attempt, List<String> scopes) throws IOException {
         return new AuthenticationRequest.Builder(ResponseType.CODE, scope(scopes), clientId, attempt.redirectUri())
-                .endpointURI(requireSecure(provider.getAuthorizationEndpointURI(), "browsers"))
+                .endpointURI(requireSecure(provider.getAuthorizationEndpointURI(), "browser sign-in"))
                 .state(new State(attempt.state()))
                 .nonce(new Nonce(attempt.nonce()))
                 .codeChallenge(attempt.verifier(), CodeChallengeMethod.S256)
@@ -205,13 +205,13 @@ public final class OpenIdClient {
                 return extractTokens(response);
             }
         }
-        throw new SignInRejectedException("nobody confirmed the code in time");
+        throw new SignInRejectedException("timed out waiting for the sign-in code to be confirmed");
     }
 
     private DeviceAuthorizationSuccessResponse authorizeDevice(List<String> scopes) throws IOException {
         HTTPRequest request = new DeviceAuthorizationRequest.Builder(clientId)
                 .scope(scope(scopes))
-                .endpointURI(requireSecure(provider.getDeviceAuthorizationEndpointURI(), "terminals"))
+                .endpointURI(requireSecure(provider.getDeviceAuthorizationEndpointURI(), "device sign-in"))
                 .build()
                 .toHTTPRequest();
         try {
@@ -221,7 +221,7 @@ public final class OpenIdClient {
             }
             return response.toSuccessResponse();
         } catch (GeneralException e) {
-            throw providerError(provider.getIssuer(), "its answer cannot be read");
+            throw providerError(provider.getIssuer(), "invalid device authorization response");
         }
     }
 
@@ -236,13 +236,13 @@ public final class OpenIdClient {
         try {
             claims = validator.validate(SignedJWT.parse(idToken), nonce == null ? null : new Nonce(nonce));
         } catch (BadJWTException e) {
-            throw new SignInRejectedException("this token has expired, or was made for something else");
+            throw new SignInRejectedException("ID token has expired or was issued for another client or sign-in");
         } catch (JOSEException | ParseException | BadJOSEException e) {
             // An unknown key ID causes the keys to be fetched again, but this is rate-limited.
             if (e instanceof KeySourceException && !(e instanceof RateLimitReachedException)) {
-                throw providerError(provider.getIssuer(), "its keys cannot be fetched");
+                throw providerError(provider.getIssuer(), "failed to fetch its signing keys");
             }
-            throw new SignInRejectedException("the identity provider has not signed this token");
+            throw new SignInRejectedException("ID token is not signed by the identity provider");
         }
         String subject = claims.getSubject().getValue();
         String name = Stream.of("preferred_username", "email")
@@ -266,7 +266,7 @@ public final class OpenIdClient {
         try {
             return OIDCTokenResponseParser.parse(send(request));
         } catch (GeneralException e) {
-            throw providerError(provider.getIssuer(), "its answer cannot be read");
+            throw providerError(provider.getIssuer(), "invalid token response");
         }
     }
 
@@ -281,7 +281,7 @@ public final class OpenIdClient {
             throw providerError(provider.getIssuer(), e.getMessage());
         }
         if (response.getStatusCode() >= 500 || response.getStatusCode() == 429) {
-            throw providerError(provider.getIssuer(), "status " + response.getStatusCode());
+            throw providerError(provider.getIssuer(), "HTTP status " + response.getStatusCode());
         }
         return response;
     }
@@ -292,7 +292,7 @@ public final class OpenIdClient {
         }
         OIDCTokens tokens = success.getOIDCTokens();
         if (tokens.getIDTokenString() == null) {
-            throw new SignInRejectedException("the identity provider gave no ID token");
+            throw new SignInRejectedException("identity provider returned no ID token");
         }
         RefreshToken refreshToken = tokens.getRefreshToken();
         return new Tokens(tokens.getIDTokenString(), refreshToken == null ? null : refreshToken.getValue());
@@ -300,7 +300,7 @@ public final class OpenIdClient {
 
     private URI requireSecure(@Nullable URI endpoint, String purpose) throws IOException {
         if (endpoint == null || !IdentityProvider.isSecureUrl(endpoint.toString())) {
-            throw providerError(provider.getIssuer(), "it has no endpoint with https for " + purpose);
+            throw providerError(provider.getIssuer(), "no HTTPS endpoint for " + purpose);
         }
         return endpoint;
     }
@@ -310,11 +310,11 @@ public final class OpenIdClient {
     }
 
     private static SignInRejectedException rejected(ErrorObject error) {
-        return new SignInRejectedException("the identity provider refuses: "
+        return new SignInRejectedException("identity provider rejected the request: "
                 + (error.getDescription() == null ? error.getCode() : error.getDescription()));
     }
 
     private static IOException providerError(Object issuer, @Nullable String reason) {
-        return new IOException("the identity provider " + issuer + " cannot be used: " + reason);
+        return new IOException("cannot use identity provider " + issuer + ": " + reason);
     }
 }

@@ -146,7 +146,8 @@ final class AccessPolicyResource {
         List<String> failures =
                 new PolicyEvaluator(policy, nodes(context.fabric().view())).runTests();
         if (!failures.isEmpty()) {
-            throw RouteSupport.invalid("the policy is not set: " + String.join("; ", failures));
+            throw RouteSupport.invalid(
+                    "access policy failed its tests and was not applied: " + String.join("; ", failures));
         }
         submit(exchange, policy);
     }
@@ -188,7 +189,7 @@ final class AccessPolicyResource {
         try {
             ports = PortRange.parse(requiredParam(exchange, "port"));
         } catch (IllegalArgumentException e) {
-            throw RouteSupport.invalid("?port= " + e.getMessage());
+            throw RouteSupport.invalid("invalid query parameter 'port': " + e.getMessage());
         }
         support.respondToRead(exchange, support.readLatest(), read -> explain(read.view(), from, to, ports));
     }
@@ -198,13 +199,13 @@ final class AccessPolicyResource {
         FlowEndpoint target = resolveParty(view, to);
         AccessPolicy policy = activePolicy(view).orElse(null);
         if (policy == null) {
-            return new PolicyExplanation(true, "there is no access policy, so every node reaches every other", null);
+            return new PolicyExplanation(true, "no access policy is set, so all traffic is allowed", null);
         }
         OptionalInt rule = new PolicyEvaluator(policy, List.of()).firstMatchingRule(source, target, ports);
         if (rule.isPresent()) {
             return new PolicyExplanation(
                     true,
-                    "rule " + (rule.getAsInt() + 1) + " opens it: "
+                    "allowed by rule " + (rule.getAsInt() + 1) + ": "
                             + policy.rules().get(rule.getAsInt()),
                     rule.getAsInt() + 1);
         }
@@ -212,9 +213,9 @@ final class AccessPolicyResource {
                 ? ""
                 : view.node(target.name())
                         .flatMap(this::unfilteredReason)
-                        .map(reason -> "; but " + to + " lets in everything: " + reason)
+                        .map(reason -> "; however, " + to + " does not enforce the policy: " + reason)
                         .orElse("");
-        return new PolicyExplanation(false, "no rule opens " + ports + " from " + from + " to " + to + warning, null);
+        return new PolicyExplanation(false, "no rule allows " + ports + " from " + from + " to " + to + warning, null);
     }
 
     /** Resolves a node name, ID or address to a node, or otherwise to a routed subnet or the internet. */
@@ -242,6 +243,6 @@ final class AccessPolicyResource {
         return Stream.ofNullable(exchange.queryParam(name))
                 .filter(value -> !value.isBlank())
                 .findFirst()
-                .orElseThrow(() -> RouteSupport.invalid("?" + name + "= is missing"));
+                .orElseThrow(() -> RouteSupport.invalid("query parameter '" + name + "' is required"));
     }
 }

@@ -95,14 +95,14 @@ enum AccessRequirement {
                     401,
                     ProblemType.UNAUTHENTICATED,
                     (anonymous.reason() == null ? "" : anonymous.reason() + "; ")
-                            + "show a node's certificate of this cluster or an operator's credential");
+                            + "authenticate with a node certificate from this cluster or an operator credential");
         }
         if (caller instanceof ExpiredMember expired && !expired.node().isQuarantined()) {
             return Problem.of(
                     401,
                     ProblemType.CERTIFICATE_EXPIRED,
                     "the certificate of node " + expired.node().name() + " " + expired.reason()
-                            + "; its agent renews it, with a clock that is right");
+                            + "; its agent renews it automatically if the clock is correct");
         }
         if (caller instanceof ExpiredMember expired) {
             return quarantined(expired.node(), expired.asOf());
@@ -112,7 +112,7 @@ enum AccessRequirement {
                     removed.asOf(),
                     403,
                     ProblemType.NODE_REMOVED,
-                    "node " + removed.node() + " is no member of this cluster any more"
+                    "node " + removed.node() + " is no longer a member of this cluster"
                             + (removed.cause() == null ? "" : ": removed: " + removed.cause())
                             + "; join again with a new token");
         }
@@ -122,7 +122,7 @@ enum AccessRequirement {
         if (caller instanceof Member member && !member.node().isActive()) {
             return quarantined(member.node(), member.asOf());
         }
-        return Problem.of(403, Reason.NOT_ALLOWED, "this credential may not do that; use one that may");
+        return Problem.of(403, Reason.NOT_ALLOWED, "permission denied; use a credential that allows this operation");
     }
 
     private static Problem quarantined(Node node, StateVersion asOf) {
@@ -135,6 +135,6 @@ enum AccessRequirement {
 
     /** Returns the message for a node that awaits approval. */
     static String pendingMessage(Node node) {
-        return "node " + node.name() + " waits for approval: fabric node approve " + node.name();
+        return "node " + node.name() + " is awaiting approval; run: fabric node approve " + node.name();
     }
 }

@@ -46,7 +46,9 @@ final class AddressResource {
     void listAddresses(RestExchange exchange) {
         int limit = RouteSupport.numberParam(exchange, "limit", MAX_LIMIT, 1, MAX_LIMIT);
         String text = exchange.queryParam("after");
-        Address after = text == null ? null : parse(text, "?after= takes the last address of the part before");
+        Address after = text == null
+                ? null
+                : parse(text, "query parameter 'after' must be the last address of the previous page");
         support.respondToRead(exchange, support.readLatest(), read -> page(read, after, limit));
     }
 
@@ -62,7 +64,7 @@ final class AddressResource {
     void addPool(RestExchange exchange) {
         Prefix pool = RouteSupport.parseBody(exchange, AddPoolRequest.class).pool();
         if (pool == null) {
-            throw RouteSupport.invalid("field 'pool' is a prefix such as 10.81.0.0/16");
+            throw RouteSupport.invalid("field 'pool' must be a prefix such as 10.81.0.0/16");
         }
         submit(
                 exchange,
@@ -79,13 +81,14 @@ final class AddressResource {
         Address address = body.address();
         NodeName name = body.name();
         if (address == null || name == null) {
-            throw RouteSupport.invalid("fields 'address' and 'name' say which address is kept for which node");
+            throw RouteSupport.invalid("fields 'address' and 'name' are required to reserve an address for a node");
         }
         submit(exchange, new Command.ReserveAddress(address, name), 201, view -> row(view, address));
     }
 
     void release(RestExchange exchange) {
-        Address address = parse(exchange.pathParam("address"), "an address looks like 10.80.0.9 or fd00::9");
+        Address address = parse(
+                exchange.pathParam("address"), "invalid IP address: expected a value such as 10.80.0.9 or fd00::9");
         submit(exchange, new Command.ReleaseAddress(address), 200, view -> row(view, address));
     }
 
@@ -108,7 +111,7 @@ final class AddressResource {
 
     /** Returns the error for an accepted command that had no effect. Unreachable, because pools are never removed. */
     private static IllegalStateException missingAfterCommit() {
-        return new IllegalStateException("an accepted command changed nothing");
+        return new IllegalStateException("accepted command had no effect on the address pools");
     }
 
     private static Address parse(String text, String errorMessage) {

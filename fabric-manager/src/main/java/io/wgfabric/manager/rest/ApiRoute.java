@@ -106,8 +106,8 @@ record ApiRoute(
     /** @param maxLimit the maximum page size */
     ApiRoute returnsPage(Class<?> itemType, int maxLimit) {
         return with(new ResponseSpec(200, JSON, null, itemType, output.errorStatuses))
-                .query("limit", int.class, "At most so many items, 1 to " + maxLimit + ".")
-                .query("after", String.class, "Begin after the item that the part before named as 'next'.");
+                .query("limit", int.class, "Maximum number of items to return, from 1 to " + maxLimit + ".")
+                .query("after", String.class, "Pagination cursor: the 'next' value of the previous page.");
     }
 
     /** Declares a non-JSON response. */

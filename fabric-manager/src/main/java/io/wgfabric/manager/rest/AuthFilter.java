@@ -125,7 +125,7 @@ final class AuthFilter {
         if (caller instanceof Caller.Member member
                 && !member.node().isManager()
                 && !nodeLimiter.tryAcquire(member.node().id().text())) {
-            throw new ProblemException(429, ProblemType.RATE_LIMITED, "this node asks too often; wait");
+            throw new ProblemException(429, ProblemType.RATE_LIMITED, "too many requests from this node; retry later");
         }
         return caller;
     }
@@ -158,9 +158,7 @@ final class AuthFilter {
         if (!isAuthenticated(caller) && !anonymousLimiter.tryAcquire(caller.remoteAddress())) {
             rejections.record("any", Reason.TOO_MANY_REQUESTS, caller.remoteAddress());
             throw new ProblemException(
-                    429,
-                    ProblemType.RATE_LIMITED,
-                    "too many requests without a credential come from your address; wait");
+                    429, ProblemType.RATE_LIMITED, "too many unauthenticated requests from your address; retry later");
         }
     }
 
@@ -189,12 +187,12 @@ final class AuthFilter {
             return OperatorCredential.parse(authorization.substring(BEARER_PREFIX.length()))
                     .flatMap(credential -> view.operator(credential.id()).filter(credential::authenticates))
                     .<Caller>map(operator -> new Caller.OperatorUser(operator, remoteAddress))
-                    .orElse(new Caller.Anonymous(remoteAddress, "no operator has this credential, or it was revoked"));
+                    .orElse(new Caller.Anonymous(remoteAddress, "operator credential is unknown, or it was revoked"));
         }
         if (session != null) {
             Caller caller = sessions.find(session)
                     .map(owner -> owner.toCaller(remoteAddress))
-                    .orElse(new Caller.Anonymous(remoteAddress, "this session is over; sign in again"));
+                    .orElse(new Caller.Anonymous(remoteAddress, "session has expired; sign in again"));
             if (caller instanceof Caller.Anonymous) {
                 sessions.close(session);
             }
@@ -221,7 +219,7 @@ final class AuthFilter {
             return new Caller.RemovedMember(identity.node(), cause, view.stateVersion(), remoteAddress);
         }
         if (node.role() != identity.role()) {
-            throw new CertificateException("the certificate is of another role than its node");
+            throw new CertificateException("certificate role does not match the node's role");
         }
         Instant expires = certificate.getNotAfter().toInstant();
         Instant now = clock.instant();
@@ -232,12 +230,11 @@ final class AuthFilter {
         if (CertificateRenewalPolicy.isNotYetValid(certificate, now)) {
             Instant notBefore = certificate.getNotBefore().toInstant();
             return new Caller.ExpiredMember(
-                    node, "is valid only from " + notBefore + " on", view.stateVersion(), remoteAddress);
+                    node, "is not valid until " + notBefore, view.stateVersion(), remoteAddress);
         }
         if (now.isAfter(expires)) {
-            throw new CertificateException("the certificate expired at " + expires
-                    + ", too long ago to be renewed; an operator lets the node back in: fabric node renew "
-                    + node.name());
+            throw new CertificateException("certificate expired at " + expires
+                    + ", too long ago to be renewed; an operator must run: fabric node renew " + node.name());
         }
         trust.requireValid(certificate);
         return new Caller.Member(node, view.stateVersion(), remoteAddress);
@@ -276,7 +273,7 @@ final class AuthFilter {
             throw new ProblemException(
                     429,
                     ProblemType.RATE_LIMITED,
-                    "this operator changes too much; wait, or use an admin's credential");
+                    "too many changes by this operator; retry later or use an admin credential");
         }
     }
 

@@ -19,7 +19,7 @@ final class BackupResource {
 
     void backup(RestExchange exchange) {
         if (!permit.tryAcquire()) {
-            throw new ProblemException(503, ProblemType.OVERLOADED, "a backup is being made already; ask again");
+            throw new ProblemException(503, ProblemType.OVERLOADED, "another backup is in progress; retry later");
         }
         support.respondWithBytes(exchange, context.fabric().freshState(), this::seal, permit::release);
     }

@@ -29,7 +29,7 @@ sealed interface Caller {
     record Anonymous(String remoteAddress, @Nullable String reason) implements Caller {
         @Override
         public Actor actor() {
-            throw new IllegalStateException("nobody may ask for this");
+            throw new IllegalStateException("anonymous caller cannot submit commands");
         }
     }
 
@@ -63,7 +63,7 @@ sealed interface Caller {
             implements Caller {
         @Override
         public Actor actor() {
-            throw new IllegalStateException("a removed node may ask for nothing");
+            throw new IllegalStateException("removed node cannot submit commands");
         }
     }
 
@@ -77,7 +77,7 @@ sealed interface Caller {
     record ExpiredMember(Node node, String reason, StateVersion asOf, String remoteAddress) implements Caller {
         @Override
         public Actor actor() {
-            throw new IllegalStateException("a certificate that is not valid now changes nothing");
+            throw new IllegalStateException("node with an expired or not yet valid certificate cannot submit commands");
         }
     }
 

@@ -17,7 +17,7 @@ final class CertificateResource {
         CertificateRequest request = RouteSupport.parseBody(exchange, CertificateRequest.class);
         X509Certificate[] chain = exchange.request().certificates();
         if (chain == null) {
-            throw new IllegalStateException("a member was recognised without its certificate");
+            throw new IllegalStateException("member was authenticated without a certificate");
         }
         exchange.header("Cache-Control", "no-store");
         RouteSupport.sendJson(
@@ -32,6 +32,6 @@ final class CertificateResource {
         if (caller instanceof Caller.ExpiredMember expired) {
             return expired.node();
         }
-        throw new IllegalStateException("only a member has a certificate");
+        throw new IllegalStateException("only cluster members can renew a certificate");
     }
 }

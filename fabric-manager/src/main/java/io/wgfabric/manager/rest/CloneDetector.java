@@ -59,7 +59,7 @@ final class CloneDetector {
                     node, new SightingHistory(sighting, null, null), (history, initial) -> next(history, sighting));
             warningFor(node)
                     .filter(warning -> !alreadyDetected)
-                    .ifPresent(warning -> LOGGER.log(Level.WARNING, "node {0} {1}", node, warning));
+                    .ifPresent(warning -> LOGGER.log(Level.WARNING, "Node {0} {1}", node, warning));
             evictExpired(sighting.seenAt());
         }
     }
@@ -98,6 +98,7 @@ final class CloneDetector {
                 ? other.address()
                 : history.latest().address();
         return Optional.of(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX + ", " + first + " and " + second
-                + ", as a copied machine does: on the copy remove the folder of the node, and join again");
+                + ", probably because its host was cloned: on the clone,"
+                + " delete the node's data directory and join again");
     }
 }

@@ -28,7 +28,8 @@ final class CsrfGuard {
             throw new ProblemException(
                     403,
                     ProblemType.CROSS_SITE,
-                    "a session counts for this manager's own page alone; programs use a credential");
+                    "session cookies are accepted only from this manager's"
+                            + " web UI; other clients must use a credential");
         }
     }
 

@@ -107,7 +107,7 @@ final class DeviceResource {
                     context.devices()
                             .keysFor(node)
                             .orElseThrow(() -> new ProblemException(
-                                    403, Rejection.Reason.NOT_ALLOWED, "only a gateway gets these keys")));
+                                    403, Rejection.Reason.NOT_ALLOWED, "only a gateway can fetch the gateway keys")));
         } catch (CryptoException e) {
             throw NodeResource.secretsUnavailable();
         }

@@ -53,7 +53,7 @@ final class DnsResource {
         try {
             record = new DnsRecord(body.name(), body.target());
         } catch (IllegalArgumentException e) {
-            throw RouteSupport.invalid("field 'target' is an address, or the name of a node");
+            throw RouteSupport.invalid("field 'target' must be an IP address or a node name");
         }
         submit(exchange, new Command.ChangeDns(null, List.of(record), List.of()));
     }

@@ -55,7 +55,8 @@ final class JoinResource {
                 || request.keys() == null
                 || request.endpoints() == null
                 || request.certificateRequest() == null) {
-            throw RouteSupport.invalid("a join needs request, token, role, keys, endpoints and certificateRequest");
+            throw RouteSupport.invalid(
+                    "join request must have the fields request, token, role, keys, endpoints and certificateRequest");
         }
         return request;
     }

@@ -15,13 +15,13 @@ final class JsonErrorFormatter {
             return "unknown field '" + path(e) + "'";
         }
         if (e instanceof StreamReadException) {
-            return "the body is not JSON, or goes on after its end, at line "
+            return "request body has invalid JSON or trailing content at line "
                     + e.getLocation().getLineNr() + ", column "
                     + e.getLocation().getColumnNr();
         }
-        String field = path(e).isEmpty() ? "the body" : "field '" + path(e) + "'";
+        String field = path(e).isEmpty() ? "request body" : "field '" + path(e) + "'";
         String reason = reason(e);
-        return field + (reason == null ? " is missing, or has a wrong value" : ": " + reason);
+        return field + (reason == null ? " is missing or invalid" : ": " + reason);
     }
 
     /** Returns the validation message of the value type that rejected the input, or null if there is none. */

@@ -138,7 +138,7 @@ final class JsonSchemaGenerator {
         if (name == null) {
             name = type.getSimpleName();
             if (names.containsValue(name)) {
-                throw new IllegalStateException("two records are named " + name + "; a document has one of each name");
+                throw new IllegalStateException("two records are named " + name + "; schema names must be unique");
             }
             names.put(type, name);
             components.put(name, recordSchema(type == Node.class ? SerializedNode.class : type, Map.of(), strict));
@@ -210,6 +210,7 @@ final class JsonSchemaGenerator {
     }
 
     private static IllegalStateException unsupported(Type type) {
-        return new IllegalStateException("no schema is known of " + type.getTypeName() + "; say in Schemas what it is");
+        return new IllegalStateException(
+                "no JSON schema for type " + type.getTypeName() + "; add it to JsonSchemaGenerator");
     }
 }

@@ -53,103 +53,109 @@ final class ManagerMetrics implements AutoCloseable {
                 .meterFilter(MeterFilter.denyNameStartsWith("system.cpu.count"))
                 .meterFilter(MeterFilter.denyNameStartsWith("process.cpu.time"));
         joinLatency = Timer.builder("fabric.join")
-                .description("How long a join takes, refused ones too")
+                .description("Latency of join requests, including rejected ones")
                 .publishPercentileHistogram()
                 .register(registry);
         FunctionCounter.builder("fabric.joins", admittedJoins, LongAdder::sum)
-                .description("Joins by what came of them")
+                .description("Number of join requests by outcome")
                 .tag("outcome", "admitted")
                 .register(registry);
         FunctionCounter.builder("fabric.joins", rejectedJoins, LongAdder::sum)
-                .description("Joins by what came of them")
+                .description("Number of join requests by outcome")
                 .tag("outcome", "refused")
                 .register(registry);
         gauge(
                 "fabric.revision",
-                "The revision of the state",
+                "Current revision of the replicated state",
                 c -> c.fabric().view().revision().number());
         gauge(
                 "fabric.tokens",
-                "Join tokens that are remembered",
+                "Number of join tokens in the replicated state",
                 c -> c.fabric().view().tokens().size());
         FunctionCounter.builder(
                         "fabric.replication.refusals",
                         context,
                         c -> c.fabric().log().rejectedMessageCount())
-                .description("Messages of managers that were dropped, because who sent them may not")
+                .description("Number of replication messages dropped because the sender was not authorized")
                 .register(registry);
         gauge(
                 "fabric.refusals.waiting",
-                "Kinds of refusals that are not in the audit chain yet",
+                "Number of distinct rejection kinds not yet written to the audit log",
                 c -> c.refusals().pendingCount());
         FunctionCounter.builder(
                         "fabric.configuration.drifts", context, c -> c.drift().count())
-                .description("Times that a node's configuration was not the cluster's for long")
+                .description("Number of times a node's netmap stayed out of date for too long")
                 .register(registry);
         FunctionCounter.builder(
                         "fabric.configuration.refusals", context, c -> c.drift().rejectedCount())
-                .description("Configurations that nodes did not believe, as they told this manager")
+                .description("Number of netmaps that nodes reported to this manager as rejected")
                 .register(registry);
         FunctionCounter.builder(
                         "fabric.configuration.signatures",
                         context,
                         c -> c.keyring().signer().signatureCount())
-                .description("Configurations and deltas that were signed here with the key that is used now")
+                .description("Number of netmaps and deltas that this manager signed with the active key")
                 .register(registry);
         gauge(
                 "fabric.clock.offset.seconds",
-                "How far the clock of this manager is ahead of the others'",
+                "Seconds by which this manager's clock is ahead of the other managers' clocks",
                 c -> c.fabric().clock().skew().map(StatusResource::toSeconds).orElse(0.0));
-        gauge("fabric.time.ahead.seconds", "How far the cluster's time is ahead of its managers' clocks", c -> {
-            Instant clusterTime = c.fabric().clock().clusterTime().orElse(null);
-            return StatusResource.toSeconds(
-                    StatusResource.stateTimeSkew(c.fabric().view(), clusterTime));
-        });
+        gauge(
+                "fabric.time.ahead.seconds",
+                "Seconds by which the time in the cluster state is ahead of the managers' clocks",
+                c -> {
+                    Instant clusterTime = c.fabric().clock().clusterTime().orElse(null);
+                    return StatusResource.toSeconds(
+                            StatusResource.stateTimeSkew(c.fabric().view(), clusterTime));
+                });
         gauge(
                 "fabric.nodes.open",
-                "Nodes that let in more than the access policy opens",
+                "Number of nodes that do not enforce the access policy",
                 c -> c.fabric().view().cluster().flatMap(Cluster::accessPolicy).isEmpty()
                         ? 0
                         : countUnfilteredNodes(c));
-        gauge("fabric.raft.term", "The current term", c -> logStatus(c).term());
-        gauge("fabric.raft.leader", "1 on the leader", c -> logStatus(c).isLeader() ? 1 : 0);
+        gauge("fabric.raft.term", "Current Raft term", c -> logStatus(c).term());
+        gauge(
+                "fabric.raft.leader",
+                "1 if this manager is the Raft leader, otherwise 0",
+                c -> logStatus(c).isLeader() ? 1 : 0);
         gauge(
                 "fabric.raft.leader.known",
-                "1 while this manager knows a leader",
+                "1 if this manager knows the current Raft leader, otherwise 0",
                 c -> logStatus(c).leader() == null ? 0 : 1);
         gauge(
                 "fabric.raft.voters",
-                "Managers that decide",
+                "Number of voting managers",
                 c -> logStatus(c).voters().size());
         gauge(
                 "fabric.raft.voters.connected",
-                "Those of them that this one is connected to, and itself",
+                "Number of voting managers connected to this manager, including itself",
                 c -> logStatus(c).voters().stream()
                         .filter(logStatus(c).connected()::contains)
                         .count());
         gauge(
                 "fabric.raft.commit.index",
-                "The last committed index",
+                "Index of the last committed Raft log entry",
                 c -> logStatus(c).commitIndex());
         gauge(
                 "fabric.raft.applied.index",
-                "The last applied index",
+                "Index of the last applied Raft log entry",
                 c -> logStatus(c).appliedIndex());
         gauge(
                 "fabric.raft.snapshot.bytes",
-                "Size of the newest snapshot on this manager's disk",
+                "Size of the latest Raft snapshot on this manager's disk",
                 c -> c.fabric().log().snapshotBytes());
         context.fabric().log().setMetricsListener(new RaftLogMetrics(registry));
         fanOut = Timer.builder("fabric.fan.out")
-                .description("From the announcement of a change until one node was sent all of it")
+                .description("Time from publishing a netmap update until it is fully sent to a node")
                 .serviceLevelObjectives(BUCKETS)
                 .register(registry);
         Problem.slugs().forEach(this::rejectionCounter);
         Gauge.builder("fabric.watchers", watchers::getAsInt)
-                .description("Open watch streams")
+                .description("Number of open watch streams")
                 .register(registry);
         FunctionCounter.builder("fabric.connections.cut", droppedConnections, LongAdder::sum)
-                .description("Connections that were closed because they were too slow, or too many")
+                .description("Number of connections closed for exceeding a timeout or connection limit")
                 .register(registry);
         for (String status :
                 StatusResource.countByStatus(context, context.fabric().view()).keySet()) {
@@ -157,7 +163,7 @@ final class ManagerMetrics implements AutoCloseable {
                 AtomicInteger count = nodeCounts.computeIfAbsent(status, key -> new AtomicInteger());
                 Gauge.builder("fabric.nodes", count, AtomicInteger::get)
                         .tag("status", status)
-                        .description("Nodes by status")
+                        .description("Number of nodes by status")
                         .register(registry);
             }
         }
@@ -191,7 +197,7 @@ final class ManagerMetrics implements AutoCloseable {
     /** @param count supplies the number of unauthenticated connections */
     void registerUnauthenticatedGauge(IntSupplier count) {
         Gauge.builder("fabric.connections.new", count::getAsInt)
-                .description("Connections that have shown no credential")
+                .description("Number of open unauthenticated connections")
                 .register(registry);
     }
 
@@ -202,7 +208,7 @@ final class ManagerMetrics implements AutoCloseable {
      */
     void recordRequest(String method, String route, int status, long nanos) {
         Timer.builder("fabric.http.requests")
-                .description("How long requests take, by route")
+                .description("HTTP request latency by route")
                 .tags("method", method, "route", route, "status", Integer.toString(status))
                 .serviceLevelObjectives(BUCKETS)
                 .register(registry)
@@ -232,7 +238,7 @@ final class ManagerMetrics implements AutoCloseable {
         return rejections.computeIfAbsent(
                 slug,
                 key -> Counter.builder("fabric.refusals")
-                        .description("Refused requests by reason")
+                        .description("Number of rejected requests by reason")
                         .tag("reason", key)
                         .register(registry));
     }

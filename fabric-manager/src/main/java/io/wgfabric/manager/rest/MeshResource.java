@@ -55,7 +55,7 @@ final class MeshResource {
 
     private static MeshSettings parseSettings(MeshSettingsRequest body) {
         if (body.topology() == null) {
-            throw RouteSupport.invalid("field 'topology' is missing; it is mesh or hub");
+            throw RouteSupport.invalid("field 'topology' is required and must be mesh or hub");
         }
         try {
             return new MeshSettings(

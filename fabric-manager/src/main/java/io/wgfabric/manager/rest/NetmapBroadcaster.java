@@ -179,7 +179,7 @@ final class NetmapBroadcaster implements AutoCloseable {
         WatchStream evicted = limiter.add(stream.node().text(), stream);
         streams.add(stream);
         if (evicted != null) {
-            evicted.drop("too many streams; the newest of a node goes on");
+            evicted.drop("too many watch streams; this one was evicted");
         }
         // If the client disconnected before the stream was added, its removal has already run and must be repeated.
         if (stream.isEnded()) {
@@ -187,7 +187,7 @@ final class NetmapBroadcaster implements AutoCloseable {
             return;
         }
         if (publisher.isShutdown()) {
-            stream.drop("this manager stops");
+            stream.drop("manager is shutting down");
         }
         onPublisher(() -> sendInitial(stream));
     }
@@ -272,11 +272,11 @@ final class NetmapBroadcaster implements AutoCloseable {
                 try {
                     task.run();
                 } catch (RuntimeException e) {
-                    LOGGER.log(Level.WARNING, "a change was not published", e);
+                    LOGGER.log(Level.WARNING, "Failed to publish a netmap update", e);
                 }
             });
         } catch (RejectedExecutionException e) {
-            LOGGER.log(Level.DEBUG, "closing: nothing is published any more");
+            LOGGER.log(Level.DEBUG, "Not publishing a netmap update: shutting down");
         }
     }
 
@@ -337,7 +337,7 @@ final class NetmapBroadcaster implements AutoCloseable {
                     .orElseGet(() -> "removed: "
                             + view.removedNode(stream.node())
                                     .map(RemovedNode::cause)
-                                    .orElse("it is no member any more"));
+                                    .orElse("no longer a cluster member"));
             stream.finish(encode(new GoneMessage(reason, view.stateVersion().epoch(), view.revision())));
         }
     }
@@ -360,31 +360,31 @@ final class NetmapBroadcaster implements AutoCloseable {
             byte[] ping = ping(context.fabric().view());
             for (WatchStream stream : streams) {
                 if (stream.isExpired(now)) {
-                    stream.drop("the certificate of this stream has expired");
+                    stream.drop("client certificate of the watch stream has expired");
                 } else if (stream.isFromRetiredCa(oldestCaGeneration)) {
-                    stream.drop("the certificate of this stream is from an authority that is retired");
+                    stream.drop("client certificate of the watch stream was issued by a retired CA");
                 } else if (stream.isStalled(stallNanos)) {
-                    stream.drop("the client has read nothing for " + stallNanos / 1_000_000_000 + " s");
+                    stream.drop("watch client has read nothing for " + stallNanos / 1_000_000_000 + " s");
                 } else {
                     stream.ping(ping, PING_INTERVAL.toNanos());
                     stream.prober().tick(nanos, age -> context.presence().confirmAlive(stream.node(), age));
                 }
             }
         } catch (RuntimeException e) {
-            LOGGER.log(Level.WARNING, "watch streams were not tended", e);
+            LOGGER.log(Level.WARNING, "Failed to run the periodic check of watch streams", e);
         }
     }
 
     private @Nullable String checkAvailability() {
         if (context.fabric().haltCause() != null) {
-            return "this manager has stopped; ask another";
+            return "this manager has halted; try another manager";
         }
         long now = System.nanoTime();
         if (context.fabric().log().status().leader() != null) {
             leaderSeenNanos = now;
         }
         return now - leaderSeenNanos >= LEADERLESS_TIMEOUT.toNanos()
-                ? "this manager knows no leader; ask another"
+                ? "this manager has no leader; try another manager"
                 : null;
     }
 
@@ -400,7 +400,7 @@ final class NetmapBroadcaster implements AutoCloseable {
     public void close() {
         subscription.close();
         publisher.shutdownNow();
-        streams.forEach(stream -> stream.drop("this manager stops"));
+        streams.forEach(stream -> stream.drop("manager is shutting down"));
         writers.shutdownNow();
     }
 }

@@ -118,8 +118,8 @@ final class NodeResource {
         Optional<String> netmap = exchange.caller() instanceof Caller.Member member
                 ? context.netmaps().signed(view, member.node().id())
                 : context.netmaps().signed(view);
-        String signed =
-                netmap.orElseThrow(() -> new ProblemException(503, ProblemType.UNAVAILABLE, "there is no cluster yet"));
+        String signed = netmap.orElseThrow(
+                () -> new ProblemException(503, ProblemType.UNAVAILABLE, "cluster is not initialized yet"));
         RouteSupport.sendBytes(exchange, "application/jose", signed.getBytes(StandardCharsets.US_ASCII));
     }
 
@@ -168,7 +168,7 @@ final class NodeResource {
     void presharedKeys(RestExchange exchange) {
         PresharedKeyRequest body = RouteSupport.parseBody(exchange, PresharedKeyRequest.class);
         if (!(exchange.caller() instanceof Caller.Member member)) {
-            throw new IllegalStateException("only a member is one end of a pair");
+            throw new IllegalStateException("only cluster members can request PSKs");
         }
         exchange.header("Cache-Control", "no-store");
         try {
@@ -181,7 +181,9 @@ final class NodeResource {
 
     static ProblemException secretsUnavailable() {
         return new ProblemException(
-                503, ProblemType.UNAVAILABLE, "this manager cannot open the cluster's secrets now; ask another one");
+                503,
+                ProblemType.UNAVAILABLE,
+                "this manager cannot decrypt the cluster secrets right now; try another manager");
     }
 
     void updateEndpoints(RestExchange exchange) {
@@ -209,12 +211,12 @@ final class NodeResource {
         QuarantineRequest body = RouteSupport.parseBody(exchange, QuarantineRequest.class);
         String reason = body.reason();
         if (reason == null || reason.isBlank()) {
-            throw RouteSupport.invalid("field 'reason' says why the node is quarantined");
+            throw RouteSupport.invalid("field 'reason' is required to quarantine a node");
         }
         Long seconds = body.seconds();
         if (seconds != null && (seconds < 1 || seconds > Limits.MAX_QUARANTINE_DURATION.toSeconds())) {
             throw RouteSupport.invalid(
-                    "field 'seconds' lies between 1 and " + Limits.MAX_QUARANTINE_DURATION.toSeconds());
+                    "field 'seconds' must be between 1 and " + Limits.MAX_QUARANTINE_DURATION.toSeconds());
         }
         Duration period = seconds == null ? null : Duration.ofSeconds(seconds);
         update(exchange, node -> new Command.QuarantineNode(node, reason, period));
@@ -325,9 +327,9 @@ final class NodeResource {
             throw new ProblemException(
                     409,
                     ProblemType.QUORUM_AT_RISK,
-                    "without this manager " + connected + " of " + remaining
-                            + " managers with a vote are connected and " + quorum
-                            + " must be; bring the others back, or remove those that stay away first");
+                    "removing this manager would lose quorum: " + connected + " of the " + remaining
+                            + " remaining voters are connected, " + quorum
+                            + " required; reconnect or remove the unreachable managers first");
         }
     }
 
@@ -341,9 +343,8 @@ final class NodeResource {
             throw new ProblemException(
                     429,
                     ProblemType.RATE_LIMITED,
-                    "node " + node.name()
-                            + " changes too often; if its disk was copied, two machines say that they are it:"
-                            + " join one of them anew");
+                    "node " + node.name() + " is updated too often; if its disk was cloned, two hosts share"
+                            + " its identity and one of them must join as a new node");
         }
     }
 
@@ -404,7 +405,7 @@ final class NodeResource {
     static Node find(FabricView view, String idOrName) {
         Optional<Node> node = NodeId.isValid(idOrName) ? view.node(new NodeId(idOrName)) : findByName(view, idOrName);
         return node.orElseThrow(() -> new RejectedException(
-                new Rejection(Rejection.Reason.NODE_UNKNOWN, "no node has this id or name; see 'fabric node list'")));
+                new Rejection(Rejection.Reason.NODE_UNKNOWN, "node not found; see 'fabric node list'")));
     }
 
     /** Returns the most recently removed node with this ID or name, unless a current member has it. */

@@ -63,7 +63,7 @@ final class NodeRowMapper {
         NodeStatus status = new NodeStatus(
                 live ? "online" : "offline",
                 handshake == null ? node.status().since() : handshake,
-                live ? "it has a session with a gateway" : "it has no session with a gateway",
+                live ? "active session with a gateway" : "no session with a gateway",
                 null);
         NodeInfo.DeviceState state = session.map(PresenceTracker.DeviceSession::report)
                 .map(report -> new NodeInfo.DeviceState(
@@ -112,7 +112,7 @@ final class NodeRowMapper {
                 yield since.isBefore(node.status().since())
                         ? new NodeStatus(
                                 status, node.status().since(), node.status().cause(), by)
-                        : new NodeStatus(status, since, "its heartbeats arrive", receivedBy);
+                        : new NodeStatus(status, since, "sending heartbeats", receivedBy);
             }
             case SUSPECT ->
                 lastHeartbeat.isEmpty()

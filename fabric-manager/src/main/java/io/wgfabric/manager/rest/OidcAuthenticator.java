@@ -50,7 +50,9 @@ final class OidcAuthenticator implements AutoCloseable {
                 },
                 (task, pool) -> {
                     throw new ProblemException(
-                            503, ProblemType.OVERLOADED, "too many wait for the identity provider; ask again");
+                            503,
+                            ProblemType.OVERLOADED,
+                            "too many requests are waiting for the identity provider; retry later");
                 });
         executor.allowCoreThreadTimeOut(true);
     }
@@ -64,7 +66,8 @@ final class OidcAuthenticator implements AutoCloseable {
     }
 
     private IdentityProvider requireProvider() throws SignInRejectedException {
-        return provider().orElseThrow(() -> new SignInRejectedException("this cluster has no identity provider"));
+        return provider()
+                .orElseThrow(() -> new SignInRejectedException("no identity provider is configured for this cluster"));
     }
 
     private OpenIdClient client(IdentityProvider provider) throws IOException {
@@ -91,11 +94,13 @@ final class OidcAuthenticator implements AutoCloseable {
     private Caller.OidcUser toCaller(IdentityProvider provider, OpenIdClient.Claims claims, String remoteAddress)
             throws SignInRejectedException {
         if (isExpired(provider, claims)) {
-            throw new SignInRejectedException("the token of " + claims.name() + " has expired");
+            throw new SignInRejectedException("ID token of " + claims.name() + " has expired");
         }
         Operator.AccessLevel access = provider.accessLevelFor(claims.groups())
-                .orElseThrow(() -> new SignInRejectedException(claims.name()
-                        + " is in no group that has a role here; ask the admin of the identity provider"));
+                .orElseThrow(
+                        () -> new SignInRejectedException(
+                                claims.name()
+                                        + " is in no group that has a role in this cluster; contact the identity provider's administrator"));
         return new Caller.OidcUser(claims.subject(), claims.name(), access, remoteAddress);
     }
 
@@ -136,7 +141,7 @@ final class OidcAuthenticator implements AutoCloseable {
         return e instanceof SignInRejectedException
                 ? new ProblemException(401, ProblemType.UNAUTHENTICATED, String.valueOf(e.getMessage()))
                 : new ProblemException(
-                        424, ProblemType.PROVIDER_FAILED, e.getMessage() + "; an operator's file works without it");
+                        424, ProblemType.PROVIDER_FAILED, e.getMessage() + "; use an operator credential file instead");
     }
 
     /** An OIDC user with a web UI session. The refresh token is held only in this manager's memory. */
@@ -175,7 +180,7 @@ final class OidcAuthenticator implements AutoCloseable {
                 if (!provider.issuer().equals(originalProvider.issuer())
                         || !provider.client().equals(originalProvider.client())
                         || !provider.groupsClaim().equals(originalProvider.groupsClaim())) {
-                    throw new SignInRejectedException("the cluster has another identity provider now");
+                    throw new SignInRejectedException("the cluster's identity provider has changed");
                 }
                 String token = refreshToken;
                 if (token != null && isExpired(provider, claims)) {

@@ -48,7 +48,7 @@ final class OpenApiGenerator {
         document.putObject("info")
                 .put("title", "WireGuard Fabric")
                 .put("version", version)
-                .put("summary", "The REST interface of every manager. Any manager answers any request.");
+                .put("summary", "The REST API of a manager. Any manager can handle any request.");
         ObjectNode paths = document.putObject("paths");
         // Generate request body schemas first: these records reject unknown fields wherever else they appear.
         for (ApiRoute route : routes) {
@@ -66,11 +66,13 @@ final class OpenApiGenerator {
         ObjectNode schemes = components.putObject("securitySchemes");
         schemes.putObject(NODE_SCHEME)
                 .put("type", "mutualTLS")
-                .put("description", "A node's certificate of this cluster; its role and state decide further.");
+                .put(
+                        "description",
+                        "A node certificate issued by this cluster. Permissions depend on the node's role and state.");
         schemes.putObject(OPERATOR_SCHEME)
                 .put("type", "http")
                 .put("scheme", "bearer")
-                .put("description", "An operator's credential, or a person's ID token; the access decides further.");
+                .put("description", "An operator credential or a user's ID token. Permissions depend on the role.");
         return document;
     }
 
@@ -79,7 +81,7 @@ final class OpenApiGenerator {
         schemas.of(Problem.class, false);
         ObjectNode problem = schemas.components().get("Problem");
         if (problem == null) {
-            throw new IllegalStateException("a problem has no schema");
+            throw new IllegalStateException("schema for Problem was not generated");
         }
         ArrayNode types = problem.withObjectProperty("properties")
                 .withObjectProperty("type")
@@ -93,7 +95,7 @@ final class OpenApiGenerator {
         addSecurity(operation, route.allowed());
         ArrayNode parameters = operation.putArray("parameters");
         for (String name : pathParameters(route.path())) {
-            addParameter(parameters, name, "path", String.class, "The " + name + " of what is meant.");
+            addParameter(parameters, name, "path", String.class, "The " + name + " that identifies the resource.");
         }
         for (ApiRoute.QueryParam query : route.input().queries()) {
             addParameter(parameters, query.name(), "query", query.type(), query.description());
@@ -104,8 +106,8 @@ final class OpenApiGenerator {
                     "Idempotency-Key",
                     "header",
                     String.class,
-                    "Names this change: asked again under the same key it gets the first answer, and under the same key"
-                            + " for another change it is refused.");
+                    "Identifies this change. A retry with the same key returns the original"
+                            + " response; reusing the key for a different change is rejected.");
         }
         if (route.input().body() != null) {
             operation
@@ -167,7 +169,7 @@ final class OpenApiGenerator {
         ApiRoute.ResponseSpec output = route.output();
         ObjectNode success = responses
                 .putObject(String.valueOf(output.status()))
-                .put("description", output.status() == 204 ? "Done; there is nothing to say." : "Done.");
+                .put("description", output.status() == 204 ? "Success, with no response body." : "Success.");
         if (output.mediaType() != null) {
             ObjectNode content = success.putObject("content").putObject(output.mediaType());
             if (output.itemType() != null) {
@@ -217,16 +219,16 @@ final class OpenApiGenerator {
 
     private static String describeStatus(int status) {
         return switch (status) {
-            case 400 -> "The request is wrong: change it.";
-            case 401 -> "No credential of this cluster was shown.";
-            case 403 -> "This credential may not.";
-            case 404 -> "There is no such thing.";
-            case 409 -> "It clashes with what is there: look, then decide.";
-            case 413 -> "The body is too large.";
-            case 424 -> "The identity provider gave no answer that can be used.";
-            case 429 -> "Too many requests from this address: ask again after Retry-After.";
-            case 503 -> "Not now: ask again after Retry-After, or ask another manager.";
-            default -> "Refused.";
+            case 400 -> "The request is invalid.";
+            case 401 -> "No valid credential for this cluster was presented.";
+            case 403 -> "The credential does not permit this operation.";
+            case 404 -> "The resource was not found.";
+            case 409 -> "The request conflicts with the current state.";
+            case 413 -> "The request body is too large.";
+            case 424 -> "The identity provider returned no usable response.";
+            case 429 -> "Too many requests from this address. Retry after the delay in Retry-After.";
+            case 503 -> "Temporarily unavailable. Retry after the delay in Retry-After, or try another manager.";
+            default -> "The request was rejected.";
         };
     }
 }

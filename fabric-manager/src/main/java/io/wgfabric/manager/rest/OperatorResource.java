@@ -129,8 +129,8 @@ final class OperatorResource {
                 .filter(operator -> operator.name().equals(name))
                 .map(Operator::id)
                 .findFirst()
-                .orElseThrow(() -> new RejectedException(new Rejection(
-                        Reason.OPERATOR_UNKNOWN, "no operator has this id or name; see 'fabric operator list'")));
+                .orElseThrow(() -> new RejectedException(
+                        new Rejection(Reason.OPERATOR_UNKNOWN, "operator not found; see 'fabric operator list'")));
     }
 
     private static Operator parseOperator(CreateOperatorRequest body) {

@@ -68,24 +68,23 @@ public record Problem(
      */
     public static Problem ofHttp(int status) {
         return switch (status) {
-            case 404 -> of(404, NOT_FOUND, "there is no such path");
-            case 405 -> of(405, METHOD_NOT_ALLOWED, "this path does not take this method");
-            case 408 -> of(408, TOO_SLOW, "the request took too long to arrive");
-            case 413 -> of(413, TOO_LARGE, "a request has at most " + RequestHandler.MAX_BODY_BYTES + " bytes");
-            case 414 -> of(414, URI_TOO_LONG, "the path is too long");
+            case 404 -> of(404, NOT_FOUND, "path not found");
+            case 405 -> of(405, METHOD_NOT_ALLOWED, "method not allowed for this path");
+            case 408 -> of(408, TOO_SLOW, "timed out reading the request");
+            case 413 -> of(413, TOO_LARGE, "request body must not exceed " + RequestHandler.MAX_BODY_BYTES + " bytes");
+            case 414 -> of(414, URI_TOO_LONG, "request path is too long");
             case 431 ->
                 of(
                         431,
                         HEADERS_TOO_LARGE,
-                        "the headers of a request have at most " + RestService.MAX_HEADER_BYTES + " bytes");
-            case 503 -> of(503, UNAVAILABLE, "this manager cannot answer now; ask again, or ask another");
-            default ->
-                status < 500 ? of(400, Reason.INVALID, "the request is malformed, or broke off") : internalError();
+                        "request headers must not exceed " + RestService.MAX_HEADER_BYTES + " bytes");
+            case 503 -> of(503, UNAVAILABLE, "manager is temporarily unavailable; retry or try another manager");
+            default -> status < 500 ? of(400, Reason.INVALID, "request is malformed or incomplete") : internalError();
         };
     }
 
     private static Problem internalError() {
-        return of(500, INTERNAL, "this manager failed to answer; its log says why");
+        return of(500, INTERNAL, "internal error; see the manager's log for details");
     }
 
     static Problem of(int status, ProblemType type, String detail) {
@@ -129,7 +128,7 @@ public record Problem(
             return of(logException);
         }
         if (cause instanceof TimeoutException) {
-            return of(503, OUTCOME_UNKNOWN, "the managers did not answer in time; ask again under the same request id");
+            return of(503, OUTCOME_UNKNOWN, "timed out waiting for the managers; retry with the same request ID");
         }
         return internalError();
     }
@@ -137,18 +136,23 @@ public record Problem(
     private static Problem of(LogException logException) {
         if (logException.isNoQuorum()) {
             return of(
-                    503, NO_MAJORITY, logException.getMessage() + "; if they are lost for good: fabric server recover");
+                    503,
+                    NO_MAJORITY,
+                    logException.getMessage()
+                            + "; if the unreachable managers are permanently lost, run: fabric server recover");
         }
         String message = logException.getMessage() == null ? "" : ": " + logException.getMessage();
         return switch (logException.outcome()) {
             case NOT_APPLIED ->
-                of(503, UNAVAILABLE, "the managers cannot decide now" + message + "; nothing was changed, ask again");
+                of(
+                        503,
+                        UNAVAILABLE,
+                        "cannot commit the request right now" + message + "; nothing was changed, retry later");
             case UNKNOWN ->
                 of(
                         503,
                         OUTCOME_UNKNOWN,
-                        "it is not known whether this took effect" + message
-                                + "; ask again under the same Idempotency-Key");
+                        "request outcome is unknown" + message + "; retry with the same Idempotency-Key");
         };
     }
 

@@ -27,18 +27,17 @@ final class RaftLogMetrics implements LogMetricsListener {
 
     RaftLogMetrics(MeterRegistry registry) {
         entries = Counter.builder("fabric.raft.entries.written")
-                .description("Entries of the log that were written to this manager's disk")
+                .description("Number of Raft log entries written to this manager's disk")
                 .register(registry);
-        writes = timer(
-                registry, "fabric.raft.write", "How long a write of entries takes, until it is synced to the disk");
-        snapshots = timer(registry, "fabric.raft.snapshot", "How long a snapshot takes to be on the disk");
+        writes = timer(registry, "fabric.raft.write", "Latency of Raft log writes, including the sync to disk");
+        snapshots = timer(registry, "fabric.raft.snapshot", "Time taken to write a Raft snapshot to disk");
         snapshotFailures = Counter.builder("fabric.raft.snapshot.failures")
-                .description("Snapshots that could not be written; the log grows until one can")
+                .description("Number of failed Raft snapshot writes; the log grows until one succeeds")
                 .register(registry);
         commits = timer(
                 registry,
                 "fabric.raft.decision",
-                "How long a command takes until a majority has it on disk and it is applied here");
+                "Time until a command is committed by a quorum and applied on this manager");
     }
 
     private static Timer timer(MeterRegistry registry, String name, String description) {

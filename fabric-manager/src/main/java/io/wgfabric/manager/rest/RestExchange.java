@@ -72,7 +72,8 @@ final class RestExchange {
         try {
             return URLDecoder.decode(escaped, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            throw RouteSupport.invalid("a % in a path or a query is followed by two hexadecimal digits");
+            throw RouteSupport.invalid(
+                    "invalid percent-encoding in path or query: % must be followed by two hexadecimal digits");
         }
     }
 

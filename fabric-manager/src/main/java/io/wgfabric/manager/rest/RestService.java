@@ -171,7 +171,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     private RestResponse reject(RestRequest request, Throwable failure) {
         Problem problem = Problem.of(failure);
         if (problem.slug().equals(ProblemType.INTERNAL.slug())) {
-            LOGGER.log(Level.ERROR, request + " failed", Problem.unwrap(failure));
+            LOGGER.log(Level.ERROR, "Failed to handle " + request, Problem.unwrap(failure));
         }
         return reject(problem.withManagerNames(context.fabric().view()));
     }

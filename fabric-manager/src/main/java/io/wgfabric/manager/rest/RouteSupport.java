@@ -47,14 +47,14 @@ final class RouteSupport {
         try {
             return new RequestId(key == null ? UUID.randomUUID().toString() : key);
         } catch (IllegalArgumentException e) {
-            throw invalid("Idempotency-Key: " + e.getMessage());
+            throw invalid("invalid Idempotency-Key: " + e.getMessage());
         }
     }
 
     static <T> T parseBody(RestExchange exchange, Class<T> type) {
         byte[] bytes = exchange.request().body();
         if (bytes.length == 0) {
-            throw invalid("this request needs a JSON body");
+            throw invalid("request must have a JSON body");
         }
         T value;
         try {
@@ -63,7 +63,7 @@ final class RouteSupport {
             throw invalid(JsonErrorFormatter.describe(e));
         }
         if (value == null) {
-            throw invalid("this request needs a JSON body, and null is none");
+            throw invalid("request body must not be null");
         }
         return value;
     }
@@ -88,8 +88,7 @@ final class RouteSupport {
      */
     static void sendBytes(RestExchange exchange, String type, byte[] bytes) {
         if (!exchange.request().connection().tryReserve(bytes.length)) {
-            throw new ProblemException(
-                    503, ProblemType.OVERLOADED, "too many answers wait to be read; read them, then ask");
+            throw new ProblemException(503, ProblemType.OVERLOADED, "too many unread responses; read them, then retry");
         }
         exchange.body(type, bytes);
     }
@@ -212,9 +211,9 @@ final class RouteSupport {
                 return value;
             }
         } catch (NumberFormatException e) {
-            throw invalid("?" + name + "= takes a number");
+            throw invalid("query parameter '" + name + "' must be an integer");
         }
-        throw invalid("?" + name + "= takes a number from " + min + " to " + max);
+        throw invalid("query parameter '" + name + "' must be between " + min + " and " + max);
     }
 
     static boolean booleanParam(RestExchange exchange, String name) {
@@ -225,6 +224,6 @@ final class RouteSupport {
         if (text.equals("true") || text.isEmpty()) {
             return true;
         }
-        throw invalid("?" + name + "= takes true or false");
+        throw invalid("query parameter '" + name + "' must be true or false");
     }
 }

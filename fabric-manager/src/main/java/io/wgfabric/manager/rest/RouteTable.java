@@ -102,306 +102,331 @@ final class RouteTable {
     private List<ApiRoute> apiRoutes() {
         return List.of(
                 route(POST, "/v1/join", joins::join, ANYONE)
-                        .withSummary(
-                                "Joins a node with a token: one request, one decision, its certificate and configuration.")
+                        .withSummary("Joins a node with a join token and returns its certificate and netmap.")
                         .accepts(JoinRequest.class)
                         .returns(JoinResponse.class)
                         // The request ID in the body makes this idempotent.
                         .withoutIdempotencyKey()
                         .failsWith(403, 404, 409),
                 route(GET, "/v1/netmap", nodes::netmap, NODE)
-                        .withSummary("The signed configuration of the mesh: a JWS in compact form.")
+                        .withSummary("Returns the signed netmap as a compact JWS.")
                         .produces("application/jose"),
                 route(GET, "/v1/watch", watches::watch, NODE, PENDING)
-                        .withSummary("A stream of JSON lines that says what changes.")
-                        .query("epoch", long.class, "Of the newest configuration that the node has seen.")
-                        .query("revision", long.class, "Of the same; the stream goes on from there.")
-                        .query("signer", String.class, "Who signed it, by thumbprint; left out to get a full one.")
+                        .withSummary("Streams netmap updates as JSON lines.")
+                        .query("epoch", long.class, "Epoch of the latest netmap that the node has seen.")
+                        .query(
+                                "revision",
+                                long.class,
+                                "Revision of the latest netmap that the node has seen; the stream resumes from it.")
+                        .query(
+                                "signer",
+                                String.class,
+                                "Thumbprint of the key that signed that netmap. Omit it to receive a full netmap.")
                         .produces("application/x-ndjson"),
                 route(POST, "/v1/heartbeat", nodes::heartbeat, NODE, PENDING)
-                        .withSummary("Says that the node is there, and asks where it is seen.")
-                        .query("rest", boolean.class, "Asks to leave out heartbeats while its watch stream answers.")
+                        .withSummary("Records a node's heartbeat and returns its observed endpoint.")
+                        .query(
+                                "rest",
+                                boolean.class,
+                                "Requests permission to skip heartbeats while the"
+                                        + " node's watch stream acknowledges probes.")
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/nodes", nodes::list, VIEWER, MANAGER)
-                        .withSummary("The nodes, by id.")
-                        .query("all", boolean.class, "Also those that were removed.")
+                        .withSummary("Lists nodes, ordered by ID.")
+                        .query("all", boolean.class, "Include removed nodes.")
                         .returnsPage(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}", nodes::show, VIEWER, MANAGER, ITSELF, PENDING)
-                        .withSummary("One node, by id or name.")
-                        .query("all", boolean.class, "Also if it was removed.")
+                        .withSummary("Returns a node by ID or name.")
+                        .query("all", boolean.class, "Return the node even if it was removed.")
                         .returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/pairs", pairs::listForNode, VIEWER, MANAGER, ITSELF)
-                        .withSummary("How a node reaches the others, as it says: by the other ends' ids.")
+                        .withSummary(
+                                "Lists the paths that a node reports to other nodes, ordered by the remote node's ID.")
                         .returnsPage(ApiResponses.PairInfo.class),
                 route(DELETE, "/v1/nodes/{id}", nodes::remove, OPERATOR, MANAGER, LEAVING)
-                        .withSummary(
-                                "Removes a node for good, with the join token that it came with, or lets it leave.")
-                        .query("reason", String.class, "Why, for the others.")
-                        .query("keep-token", boolean.class, "The token goes on admitting others."),
+                        .withSummary("Permanently removes a node and revokes its join token."
+                                + " A node can also call this to leave the cluster.")
+                        .query("reason", String.class, "Reason for the removal.")
+                        .query("keep-token", boolean.class, "Do not revoke the node's join token."),
                 route(POST, "/v1/nodes/{id}/keys", nodes::publishKey, ITSELF)
-                        .withSummary("The new key of a plane that is being rotated.")
+                        .withSummary("Publishes a node's new public key for the interface slot that is being rotated.")
                         .accepts(ApiRequests.PublishKeyRequest.class)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/preshared-keys", nodes::presharedKeys, ITSELF)
-                        .withSummary(
-                                "The pre-shared keys of pairs with the node that asks; those that are not known are left out.")
+                        .withSummary("Returns the PSKs for the calling node's pairs. Unknown pairs are omitted.")
                         .accepts(PresharedKeyRequest.class)
                         .returns(PresharedKeyResponse.class)
                         // Read-only.
                         .withoutIdempotencyKey(),
                 route(POST, "/v1/nodes/{id}/certificate", certificates::renew, RENEWING)
-                        .withSummary("The certificate that follows, for the same key.")
+                        .withSummary("Renews a node's certificate for the same key.")
                         .accepts(CertificateRequest.class)
                         .returns(CertificateResponse.class)
                         // A retry issues another certificate with its own serial number, and either one works.
                         .withoutIdempotencyKey(),
                 route(PUT, "/v1/nodes/{id}/reach", nodes::updateEndpoints, ITSELF)
-                        .withSummary("Where a node is reached now.")
+                        .withSummary("Updates the endpoints at which a node is reachable.")
                         .accepts(ApiRequests.UpdateEndpointsRequest.class)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/rotate", nodes::rotate, OPERATOR, MANAGER, ITSELF)
-                        .withSummary("Begins to rotate a node's keys.")
+                        .withSummary("Starts a rotation of a node's WireGuard keys.")
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/quarantine", nodes::quarantine, OPERATOR, MANAGER)
-                        .withSummary("Takes a node off every other node's interface.")
+                        .withSummary("Quarantines a node, removing it from every other node's WireGuard configuration.")
                         .accepts(ApiRequests.QuarantineRequest.class)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/release", nodes::release, OPERATOR, MANAGER)
-                        .withSummary("Ends a quarantine.")
+                        .withSummary("Releases a node from quarantine.")
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/approve", nodes::approve, OPERATOR, MANAGER)
-                        .withSummary("Lets a pending node into the mesh.")
+                        .withSummary("Approves a pending node.")
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/renew", nodes::renew, OPERATOR, MANAGER)
-                        .withSummary("Lets a node back in whose certificate expired too long ago to be renewed.")
+                        .withSummary("Readmits a node whose certificate expired too long ago to be renewed.")
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/name", nodes::rename, OPERATOR, MANAGER)
-                        .withSummary("Gives a node another name.")
+                        .withSummary("Renames a node.")
                         .accepts(ApiRequests.RenameNodeRequest.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/tags", nodes::setTags, OPERATOR, MANAGER)
-                        .withSummary("The tags of a node; all of them, each time.")
+                        .withSummary("Replaces all tags of a node.")
                         .accepts(ApiRequests.SetTagsRequest.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/hub", nodes::setHub, OPERATOR, MANAGER)
-                        .withSummary("Says whether a node forwards between nodes that have no tunnel with each other.")
+                        .withSummary("Sets whether a node is a hub, which relays traffic"
+                                + " between nodes that have no direct tunnel.")
                         .accepts(ApiRequests.SetHubRequest.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/offered-routes", nodes::advertiseRoutes, ITSELF)
-                        .withSummary("The networks behind a node that it would forward to.")
+                        .withSummary("Sets the subnet routes that a node advertises.")
                         .accepts(ApiRequests.SetRoutesRequest.class)
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/routes", nodes::approveRoutes, OPERATOR, MANAGER)
-                        .withSummary(
-                                "Those of the offered networks that the others send to the node; all of them, each time.")
-                        .query("same-site", boolean.class, "Other nodes lead to the same machines; this one stands by.")
+                        .withSummary("Replaces the approved subset of a node's advertised subnet routes.")
+                        .query(
+                                "same-site",
+                                boolean.class,
+                                "Make this node a standby for other subnet routers at the same site.")
                         .accepts(ApiRequests.SetRoutesRequest.class)
                         .returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/gateway-keys", devices::gatewayKeys, ITSELF)
-                        .withSummary("The keys of the interface for devices, for a gateway.")
+                        .withSummary("Returns the keys of a gateway's device interface.")
                         .returns(DeviceMessages.GatewayKeys.class),
                 route(POST, "/v1/devices", devices::add, OPERATOR, MANAGER)
-                        .withSummary("Adds a node without an agent. Its file stands in this answer alone.")
+                        .withSummary(
+                                "Adds a device (a node without an agent). Its configuration file is returned only once.")
                         .accepts(DeviceMessages.AddDeviceRequest.class)
                         .returns(201, DeviceMessages.AddDeviceResponse.class),
                 route(POST, "/v1/devices/join", devices::join, ANYONE)
-                        .withSummary("Adds a device with a join token.")
+                        .withSummary("Adds a device using a join token.")
                         .accepts(DeviceMessages.DeviceJoinRequest.class)
                         .returns(201, DeviceMessages.AddDeviceResponse.class)
                         .withoutIdempotencyKey()
                         .failsWith(403, 409),
                 route(POST, "/v1/devices/import", devices::importServer, ADMIN, MANAGER)
                         .withSummary(
-                                "Lets the gateways take the place of a WireGuard server; its peers become devices.")
+                                "Imports a WireGuard server: the gateways replace it, and its peers become devices.")
                         .accepts(DeviceMessages.DeviceImportRequest.class)
                         .withoutIdempotencyKey()
                         .returns(DeviceMessages.GatewayList.class),
                 route(GET, "/v1/gateways", devices::listGateways, VIEWER, MANAGER)
-                        .withSummary("The nodes that devices connect to, and their endpoint.")
+                        .withSummary("Returns the gateways to which devices connect, and their endpoint.")
                         .returns(DeviceMessages.GatewayList.class),
                 route(PUT, "/v1/gateways", devices::setGateways, ADMIN, MANAGER)
-                        .withSummary("Changes the gateways, their endpoint or their key.")
+                        .withSummary("Updates the gateways, their endpoint or their key.")
                         .accepts(DeviceMessages.SetGatewaysRequest.class)
                         .withoutIdempotencyKey()
                         .returns(DeviceMessages.GatewayList.class),
                 route(GET, "/v1/mesh", mesh::show, VIEWER, MANAGER)
-                        .withSummary("The topology, its hubs, how often keys are rotated unasked, and pre-shared keys.")
+                        .withSummary("Returns the topology, hubs, automatic key rotation interval and PSK setting.")
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/mesh/pairs", pairs::listForMesh, VIEWER, MANAGER)
-                        .withSummary(
-                                "How nodes reach each other, by their ids: each pair as 'NODE SECONDS', the age of its"
-                                        + " newest handshake, 'NODE -' for none yet, or 'NODE via NODE'.")
+                        .withSummary("Lists the paths between nodes, ordered by node ID. Each pair"
+                                + " is 'NODE SECONDS' (age of the latest handshake), 'NODE -'"
+                                + " (no handshake yet) or 'NODE via NODE' (relayed).")
                         .returnsPage(ApiResponses.NodePairReports.class, NodePairResource.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::update, ADMIN)
-                        .withSummary("Changes the topology, and how often keys are rotated unasked.")
+                        .withSummary("Updates the topology and the automatic key rotation interval.")
                         .accepts(ApiRequests.MeshSettingsRequest.class)
                         .returns(ApiResponses.MeshResponse.class),
                 route(PUT, "/v1/mesh/preshared-keys", mesh::setPresharedKeys, ADMIN)
-                        .withSummary("Switches the pre-shared keys of pairs on or off; each node gets new keys for it.")
+                        .withSummary("Enables or disables per-pair PSKs. This rotates the keys of every node.")
                         .accepts(ApiRequests.SetPresharedKeysRequest.class)
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/policy", policies::show, VIEWER, MANAGER)
-                        .withSummary("Who may reach what, and which nodes do not keep to it.")
+                        .withSummary("Returns the access policy and the nodes that do not enforce it.")
                         .returns(ApiResponses.PolicyResponse.class),
                 route(PUT, "/v1/policy", policies::set, ADMIN)
-                        .withSummary("Sets the access policy, if it passes its own tests.")
+                        .withSummary("Sets the access policy if its embedded tests pass.")
                         .accepts(AccessPolicy.class)
                         .returns(ApiResponses.PolicyImpact.class),
                 route(DELETE, "/v1/policy", policies::remove, ADMIN)
-                        .withSummary("Takes the access policy out of force: every node reaches every other.")
+                        .withSummary("Removes the access policy, allowing all traffic between nodes.")
                         .returns(ApiResponses.PolicyImpact.class),
                 route(POST, "/v1/policy/test", policies::test, VIEWER, MANAGER)
-                        .withSummary("What an access policy would do; nothing changes.")
+                        .withSummary("Previews the effect of an access policy without applying it.")
                         .accepts(AccessPolicy.class)
                         .returns(ApiResponses.PolicyImpact.class)
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/policy/explain", policies::explain, VIEWER, MANAGER)
-                        .withSummary("Whether one reaches a port of another, and by which rule.")
-                        .query("from", String.class, "A node's name, id or address.")
-                        .query("to", String.class, "The same; or an address or a network behind nodes, or 'internet'.")
-                        .query("port", String.class, "Such as tcp/5432, udp/53 or icmp.")
+                        .withSummary("Explains whether a connection is allowed, and by which rule.")
+                        .query("from", String.class, "Source: a node name, ID or address.")
+                        .query(
+                                "to",
+                                String.class,
+                                "Destination: a node name, ID or address, a routed address or subnet, or 'internet'.")
+                        .query("port", String.class, "Protocol and port, e.g. tcp/5432, udp/53 or icmp.")
                         .returns(ApiResponses.PolicyExplanation.class),
                 route(GET, "/v1/policy/versions", policies::listVersions, VIEWER, MANAGER)
-                        .withSummary("The newest access policies, the one in force last.")
+                        .withSummary("Lists recent versions of the access policy, with the active one last.")
                         .returns(ApiResponses.PolicyVersionsResponse.class),
                 route(GET, "/v1/dns", dns::list, VIEWER, MANAGER)
-                        .withSummary("The names by which nodes find each other, and the domain behind them.")
+                        .withSummary("Returns the cluster's DNS domain and records.")
                         .returns(ApiResponses.DnsResponse.class),
                 route(POST, "/v1/dns/records", dns::add, OPERATOR, MANAGER)
-                        .withSummary("Adds a name that no node has by itself.")
+                        .withSummary("Adds a custom DNS record.")
                         .accepts(ApiRequests.AddDnsRecordRequest.class)
                         .returns(ApiResponses.DnsResponse.class),
                 route(DELETE, "/v1/dns/records/{name}", dns::remove, OPERATOR, MANAGER)
-                        .withSummary("Drops a name that was added, with all its addresses.")
+                        .withSummary("Removes all custom DNS records with a name.")
                         .returns(ApiResponses.DnsResponse.class),
                 route(PUT, "/v1/dns/domain", dns::setDomain, ADMIN)
-                        .withSummary("Sets the domain behind each name.")
+                        .withSummary("Sets the cluster's DNS domain.")
                         .accepts(ApiRequests.SetDomainRequest.class)
                         .returns(ApiResponses.DnsResponse.class),
                 route(PUT, "/v1/dns/upstreams", dns::setUpstream, ADMIN)
-                        .withSummary("Sets the name servers of a private domain; without any its rule goes.")
+                        .withSummary(
+                                "Sets the upstream DNS servers for a private domain. An empty list removes the rule.")
                         .accepts(DnsSettings.Upstream.class)
                         .returns(ApiResponses.DnsResponse.class),
                 route(POST, "/v1/tokens", tokens::create, OPERATOR, MANAGER)
-                        .withSummary("Makes a join token. Its text stands in this answer alone.")
+                        .withSummary("Creates a join token. The token itself is returned only once.")
                         .accepts(CreateTokenRequest.class)
                         .returns(201, TokenInfo.CreateTokenResponse.class),
                 route(GET, "/v1/tokens", tokens::list, VIEWER, MANAGER)
-                        .withSummary("The join tokens, by id; nothing in them admits anybody.")
+                        .withSummary("Lists join tokens, ordered by ID, without their secrets.")
                         .returnsPage(TokenInfo.class),
                 route(GET, "/v1/tokens/{id}", tokens::show, VIEWER, MANAGER)
-                        .withSummary("One join token.")
+                        .withSummary("Returns a join token by ID.")
                         .returns(TokenInfo.TokenDetails.class),
                 route(DELETE, "/v1/tokens/{id}", tokens::revoke, OPERATOR, MANAGER)
                         .withSummary("Revokes a join token.")
-                        .query("cascade", boolean.class, "Also quarantines the nodes that joined with it.")
+                        .query("cascade", boolean.class, "Also quarantine the nodes that joined with the token.")
                         .returns(TokenInfo.class),
                 route(POST, "/v1/sealing-key/rotate", status::rotateSealingKey, ADMIN)
-                        .withSummary("Seals the cluster's secrets under a new key.")
+                        .withSummary("Re-encrypts the cluster secrets with a new sealing key.")
                         .returns(ApiResponses.SealingKeyRotationResponse.class),
                 route(POST, "/v1/time", status::setTime, ADMIN)
-                        .withSummary("Sets the cluster's time to what its managers' clocks agree on.")
+                        .withSummary(
+                                "Resets the time in the cluster state to the time on which the managers' clocks agree.")
                         .returns(ApiResponses.SetTimeResponse.class),
                 route(POST, "/v1/operators", operators::create, ADMIN, MANAGER)
-                        .withSummary("Lets an operator in, by the hash of a secret that the caller made.")
+                        .withSummary("Creates an operator from the hash of a secret that the caller generated.")
                         .accepts(ApiRequests.CreateOperatorRequest.class)
                         .returns(201, CreateOperatorResponse.class),
                 route(GET, "/v1/operators", operators::list, VIEWER, MANAGER)
-                        .withSummary("The operators, by id.")
+                        .withSummary("Lists operators, ordered by ID.")
                         .returnsPage(OperatorInfo.class),
                 route(DELETE, "/v1/operators/{operator}", operators::revoke, ADMIN)
-                        .withSummary("Revokes an operator, by id or name."),
+                        .withSummary("Revokes an operator by ID or name."),
                 route(GET, "/v1/identity-provider", operators::showProvider, VIEWER, MANAGER)
-                        .withSummary("The identity provider at which people sign in, and the roles of its groups.")
+                        .withSummary("Returns the identity provider settings and the mapping from groups to roles.")
                         .returns(ApiResponses.IdentityProviderResponse.class),
                 route(PUT, "/v1/identity-provider", operators::setProvider, ADMIN)
-                        .withSummary("Sets the identity provider; roles change at once, also in open sessions.")
+                        .withSummary("Sets the identity provider. Role changes apply"
+                                + " immediately, including to open sessions.")
                         .accepts(ApiRequests.IdentityProviderSettings.class)
                         .returns(ApiResponses.IdentityProviderResponse.class),
                 route(DELETE, "/v1/identity-provider", operators::removeProvider, ADMIN)
-                        .withSummary("Ends the access of all people of the identity provider.")
+                        .withSummary("Removes the identity provider, revoking access for all its users.")
                         .returns(ApiResponses.IdentityProviderResponse.class),
                 route(GET, "/v1/signing-keys", signing::list, VIEWER, MANAGER)
-                        .withSummary("The keys that sign tokens and configurations, and the authority's.")
+                        .withSummary("Lists the token, netmap and CA signing keys.")
                         .returnsPage(SigningKeyInfo.class),
                 route(POST, "/v1/signing-keys/{key}/rotate", signing::rotate, ADMIN)
-                        .withSummary("Begins to rotate a signing key; the fabric does the rest by itself.")
+                        .withSummary("Starts a signing key rotation, which then completes automatically.")
                         .returns(SigningKeyInfo.class),
                 route(POST, "/v1/signing-keys/{key}/retire", signing::retire, ADMIN)
-                        .withSummary("Retires the old signing key now: what it signed is worth nothing from then on.")
+                        .withSummary("Retires the old signing key immediately, invalidating everything it signed.")
                         .accepts(ApiRequests.RetireKeyRequest.class)
                         .returns(SigningKeyInfo.class),
                 route(GET, "/v1/ipam/pools", addresses::listPools, VIEWER, MANAGER)
-                        .withSummary("The address pools, all of them.")
+                        .withSummary("Lists the address pools.")
                         .returnsPage(PoolUsage.class),
                 route(POST, "/v1/ipam/pools", addresses::addPool, ADMIN)
                         .withSummary("Adds an address pool.")
                         .accepts(ApiRequests.AddPoolRequest.class)
                         .returns(201, PoolUsage.class),
                 route(GET, "/v1/ipam/addresses", addresses::listAddresses, VIEWER, MANAGER)
-                        .withSummary("The addresses that are in use, reserved or at rest, in their order.")
+                        .withSummary(
+                                "Lists the addresses that are leased, reserved or in cool-down, in ascending order.")
                         .returnsPage(AddressInfo.class),
                 route(POST, "/v1/ipam/reservations", addresses::reserve, OPERATOR, MANAGER)
-                        .withSummary("Keeps an address for the node of a name.")
+                        .withSummary("Reserves an address for a node name.")
                         .accepts(ApiRequests.ReserveAddressRequest.class)
                         .returns(201, AddressInfo.class),
                 route(DELETE, "/v1/ipam/addresses/{address}", addresses::release, OPERATOR, MANAGER)
-                        .withSummary("Drops an address's reservation; if it has none, ends its rest.")
+                        .withSummary("Removes the reservation of an address or, if it has none, ends its cool-down.")
                         .returns(AddressInfo.class),
                 route(GET, "/v1/sign-in", sessions::signInOptions, ANYONE)
-                        .withSummary("Whether the caller is signed in, and at which identity provider he could.")
-                        .query("begin", String.class, "'browser' begins a sign-in there, and sets its cookie.")
+                        .withSummary("Returns the caller's session, if any, and the available identity provider.")
+                        .query(
+                                "begin",
+                                String.class,
+                                "Set to 'browser' to start a sign-in at the identity provider and set its cookie.")
                         .returns(ApiResponses.SignInOptions.class)
                         .failsWith(424),
                 route(POST, "/v1/sign-in", sessions::redeem, ANYONE)
-                        .withSummary("Signs in at the web page with the code of a link, or of the identity provider.")
+                        .withSummary(
+                                "Signs in to the web UI with the code from a sign-in link or the identity provider.")
                         .accepts(ApiRequests.SignInRequest.class)
                         .returns(201, ApiResponses.SessionInfo.class)
                         .withoutIdempotencyKey()
                         .failsWith(401, 424),
                 route(POST, "/v1/sign-in/links", sessions::createLink, VIEWER)
-                        .withSummary("Makes a link that signs its first user in as this operator, at this manager.")
+                        .withSummary("Creates a single-use link that signs in to this manager as the calling operator.")
                         .returns(201, ApiResponses.SignInLink.class)
                         .withoutIdempotencyKey(),
                 route(POST, "/v1/session", sessions::open, VIEWER)
-                        .withSummary(
-                                "Signs in at the web page: a cookie of this manager's takes the credential's place.")
+                        .withSummary("Signs in to the web UI, exchanging the credential"
+                                + " for a session cookie on this manager.")
                         .returns(201, ApiResponses.SessionInfo.class)
                         // Each request opens a new session.
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/session", sessions::show, VIEWER)
-                        .withSummary("Who is signed in.")
+                        .withSummary("Returns the current session.")
                         .returns(ApiResponses.SessionInfo.class),
                 route(DELETE, "/v1/session", sessions::close, VIEWER)
-                        .withSummary("Signs out.")
+                        .withSummary("Signs out of the current session.")
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/status", status::status, VIEWER, NODE)
-                        .withSummary("The cluster at a glance.")
-                        .query("exact", boolean.class, "For an admin: with the digest of this very revision.")
+                        .withSummary("Returns a summary of the cluster status.")
+                        .query("exact", boolean.class, "Compute the state digest of the current revision. Admins only.")
                         .returns(StatusResponse.class),
                 // Managers already hold the full state and the sealing key.
                 route(GET, "/v1/backup", backups::backup, ADMIN, MANAGER)
-                        .withSummary("The newest state, sealed as a whole.")
+                        .withSummary("Returns a sealed backup of the latest state.")
                         .produces("application/octet-stream"),
                 route(GET, "/v1/audit", status::audit, VIEWER, MANAGER)
-                        .withSummary("A part of the audit chain: what follows an entry, or else its end.")
-                        .query("nodes", boolean.class, "The chain of what nodes did by themselves instead.")
-                        .query("limit", int.class, "At most so many entries, 1 to 1000; 100 if left out.")
-                        .query("after", long.class, "Begin after the entry with this number.")
+                        .withSummary(
+                                "Returns a page of the audit log: the entries after a cursor, or the latest entries.")
+                        .query("nodes", boolean.class, "Return the log of node-initiated actions instead.")
+                        .query("limit", int.class, "Maximum number of entries to return, from 1 to 1000. Default: 100.")
+                        .query("after", long.class, "Return the entries after this entry number.")
                         .returns(ApiResponses.AuditPage.class),
                 route(GET, "/healthz", status::liveness, ANYONE)
-                        .withSummary("Whether the process is up and its replica goes on.")
+                        .withSummary("Liveness check: succeeds if the process is up and its replica has not halted.")
                         .returns(ApiResponses.HealthResponse.class),
                 route(GET, "/readyz", status::readiness, ANYONE)
-                        .withSummary("Whether this manager can do its work.")
+                        .withSummary("Readiness check: succeeds if this manager can serve requests.")
                         .returns(ApiResponses.HealthResponse.class),
                 route(GET, OpenApiGenerator.PATH, this::serveOpenApi, ANYONE)
-                        .withSummary("This document.")
+                        .withSummary("Returns this OpenAPI document.")
                         .returns(JsonNode.class),
                 route(GET, "/metrics", this::serveMetrics, VIEWER, MANAGER, LOOPBACK)
-                        .withSummary("What Prometheus sees of this manager.")
+                        .withSummary("Returns this manager's Prometheus metrics.")
                         .produces("text/plain"));
     }
 

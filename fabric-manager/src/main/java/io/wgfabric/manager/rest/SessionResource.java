@@ -69,7 +69,7 @@ final class SessionResource {
 
     private SessionInfo startSession(RestExchange exchange, SessionStore.SessionOwner owner) {
         if (!(owner.toCaller(exchange.caller().remoteAddress()) instanceof Caller.ApiUser user)) {
-            throw unauthenticated("this operator has no access any more");
+            throw unauthenticated("this operator no longer has access");
         }
         String secret = sessions.open(owner);
         exchange.header("Set-Cookie", SessionStore.COOKIE + "=" + secret + COOKIE_ATTRIBUTES)
@@ -86,7 +86,7 @@ final class SessionResource {
                     context.fabric(), operatorUser.operator().id());
         }
         throw new ProblemException(
-                403, Reason.NOT_ALLOWED, "this takes an operator's credential, not a session or a person's token");
+                403, Reason.NOT_ALLOWED, "this request requires an operator credential, not a session or an ID token");
     }
 
     void show(RestExchange exchange) {
@@ -152,7 +152,7 @@ final class SessionResource {
         try {
             return new SignInAttempt(secret, new URI(CsrfGuard.origin(exchange) + WebUiAssets.PATH));
         } catch (URISyntaxException e) {
-            throw RouteSupport.invalid("the header Host names no host");
+            throw RouteSupport.invalid("invalid Host header");
         }
     }
 
@@ -183,8 +183,8 @@ final class SessionResource {
 
     private SessionStore.SessionOwner redeemLink(SignInRequest body) {
         return sessions.redeem(body.code())
-                .orElseThrow(() ->
-                        unauthenticated("this link was used or has expired; 'fabric operator login' makes another"));
+                .orElseThrow(() -> unauthenticated(
+                        "sign-in link has expired or was already used; run 'fabric operator login' to create another"));
     }
 
     private SessionStore.SessionOwner redeemAuthorizationCode(RestExchange exchange, SignInRequest body) {
@@ -193,7 +193,7 @@ final class SessionResource {
         if (attempt == null
                 || !attempt.state().equals(body.state())
                 || body.code().isBlank()) {
-            throw unauthenticated("this sign-in was not begun in this browser, or too long ago; sign in again");
+            throw unauthenticated("sign-in has expired or was not started in this browser; sign in again");
         }
         return oidc.redeem(attempt, body.code());
     }

@@ -54,7 +54,7 @@ final class SigningKeyResource {
                 RouteSupport.parseBody(exchange, RetireKeyRequest.class).generation();
         if (generation == null) {
             throw RouteSupport.invalid(
-                    "'generation' of the old key is missing; GET /v1/signing-keys lists it as 'oldest'");
+                    "field 'generation' is required; GET /v1/signing-keys lists the old key's generation as 'oldest'");
         }
         support.respondAsync(
                 exchange,

@@ -79,13 +79,14 @@ final class StatusResource {
         StateDigest digest = exact ? StateDigest.of(view) : digest(view);
         LogStatus log = logStatus();
         Cluster cluster = view.cluster()
-                .orElseThrow(() -> new ProblemException(503, ProblemType.UNAVAILABLE, "there is no cluster yet"));
+                .orElseThrow(
+                        () -> new ProblemException(503, ProblemType.UNAVAILABLE, "cluster is not initialized yet"));
         return new StatusResponse(
                 cluster.id(),
                 view.node(context.self())
                         .map(StatusResource::ref)
                         .orElseThrow(() -> new ProblemException(
-                                503, ProblemType.UNAVAILABLE, "this manager is no member of the cluster any more")),
+                                503, ProblemType.UNAVAILABLE, "this manager is no longer a member of the cluster")),
                 leader(view, log).map(StatusResource::ref).orElse(null),
                 cluster.level(),
                 cluster.epoch(),
@@ -217,7 +218,7 @@ final class StatusResource {
             throw new ProblemException(
                     503,
                     ProblemType.UNAVAILABLE,
-                    "this manager has not heard what the clocks of a majority say; ask again in a moment");
+                    "this manager has no clock readings from a quorum yet; retry shortly");
         }
         support.respondAsync(
                 exchange,
@@ -275,7 +276,7 @@ final class StatusResource {
     /** Handles the liveness check: the process is up and its replica has not halted. */
     void liveness(RestExchange exchange) {
         boolean ok = context.fabric().haltCause() == null && logStatus().role() != LogStatus.Role.HALTED;
-        respondToProbe(exchange, ok, "this replica has stopped; the log of this manager says why");
+        respondToProbe(exchange, ok, "replica has halted; see the manager's log for details");
     }
 
     /** Handles the readiness check: the state is loaded and a leader is known. */
@@ -283,7 +284,7 @@ final class StatusResource {
         boolean ok = context.fabric().haltCause() == null
                 && logStatus().leader() != null
                 && context.fabric().view().node(context.self()).isPresent();
-        respondToProbe(exchange, ok, "no leader is known, or the state is not restored yet");
+        respondToProbe(exchange, ok, "no leader is known, or the state has not been restored yet");
     }
 
     private static void respondToProbe(RestExchange exchange, boolean ok, String errorMessage) {
@@ -320,15 +321,16 @@ final class StatusResource {
     private static @Nullable String clockWarning(
             FabricView view, @Nullable Instant clusterTime, @Nullable Duration offset) {
         if (offset != null && offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
-            return "the clock of this manager is " + formatDuration(offset.abs())
+            return "this manager's clock is " + formatDuration(offset.abs())
                     + (offset.isNegative() ? " behind" : " ahead of")
-                    + " the others'; set it by NTP";
+                    + " the other managers' clocks; synchronize it with NTP";
         }
         Duration skew = stateTimeSkew(view, clusterTime);
         return skew.compareTo(ClusterClock.MAX_SKEW) <= 0
                 ? null
-                : "the cluster's time is " + formatDuration(skew)
-                        + " ahead of its managers' clocks, so nothing expires; if they are right: fabric time set";
+                : "the time in the cluster state is " + formatDuration(skew)
+                        + " ahead of the managers' clocks, so nothing expires;"
+                        + " if the clocks are correct, run: fabric time set";
     }
 
     private static String formatDuration(Duration duration) {

@@ -105,13 +105,14 @@ final class TokenResource {
     private static TokenId parseId(RestExchange exchange) {
         String text = exchange.pathParam("id");
         if (!TokenId.isValid(text)) {
-            throw RouteSupport.invalid("a token's id looks like t-0123456789abc; see 'fabric token list'");
+            throw RouteSupport.invalid(
+                    "invalid token ID: expected a value such as t-0123456789abc; see 'fabric token list'");
         }
         return new TokenId(text);
     }
 
     private static ProblemException notFound(String id) {
         return new ProblemException(
-                404, Rejection.Reason.TOKEN_UNKNOWN, "this cluster has no token " + id + "; see 'fabric token list'");
+                404, Rejection.Reason.TOKEN_UNKNOWN, "token " + id + " not found; see 'fabric token list'");
     }
 }

@@ -30,7 +30,10 @@ final class WatchResource {
         }
         if (!(exchange.caller() instanceof Caller.Member member)
                 || !broadcaster.hasRoom(member.node().id())) {
-            throw new ProblemException(503, ProblemType.OVERLOADED, "this manager serves no more streams; ask another");
+            throw new ProblemException(
+                    503,
+                    ProblemType.OVERLOADED,
+                    "this manager has reached its watch stream limit; try another manager");
         }
         exchange.header("Content-Type", "application/x-ndjson").header("Cache-Control", "no-store");
         if (exchange.request().method().equals(ApiRoute.GET)) {
@@ -76,8 +79,9 @@ final class WatchResource {
                 return new NetmapUpdate.WatchPosition(version, signer);
             }
         } catch (IllegalArgumentException e) {
-            throw RouteSupport.invalid("?epoch= and ?revision= are numbers, not negative");
+            throw RouteSupport.invalid("query parameters 'epoch' and 'revision' must be non-negative integers");
         }
-        throw RouteSupport.invalid("?epoch= and ?revision= belong together, and ?signer= to them: a thumbprint");
+        throw RouteSupport.invalid("query parameters 'epoch' and 'revision' must be set together;"
+                + " 'signer' requires both and must be a key thumbprint");
     }
 }

@@ -66,7 +66,7 @@ final class WebUiAssets {
                         path,
                         EnumSet.of(AccessRequirement.ANYONE),
                         exchange -> serve(exchange, type, etag, content))
-                .withSummary("A file of the web page.")
+                .withSummary("Returns a static file of the web UI.")
                 .produces(type.replaceFirst(";.*", ""));
     }
 

@@ -33,9 +33,8 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerServices services) {
                 return of(settings, level);
             } catch (IOException e) {
                 if (logBackoff == null || logBackoff.isDue(System.nanoTime())) {
-                    progress.accept("waiting for an address of " + settings.advertise()
-                            + ", where others reach this manager; to give it another host: fabric server run"
-                            + " --advertise HOST");
+                    progress.accept("waiting for advertised host " + settings.advertise()
+                            + " to resolve; to change it, use 'fabric server run --advertise HOST'");
                 }
                 logBackoff = logBackoff == null ? new LogBackoff(System.nanoTime()) : logBackoff;
                 Sleeper.sleepMillis(RESOLVE_RETRY_MILLIS);

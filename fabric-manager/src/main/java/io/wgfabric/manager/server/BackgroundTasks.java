@@ -119,7 +119,7 @@ final class BackgroundTasks implements AutoCloseable {
         this.onHalt = onHalt;
         savedAddresses = directory.managers();
         executor = Executors.newScheduledThreadPool(THREADS, task -> {
-            Thread thread = new Thread(task, "fabric-duties");
+            Thread thread = new Thread(task, "fabric-tasks");
             thread.setDaemon(true);
             return thread;
         });
@@ -158,7 +158,7 @@ final class BackgroundTasks implements AutoCloseable {
             try {
                 task.run();
             } catch (RuntimeException e) {
-                LOGGER.log(Level.WARNING, "a duty of this manager failed and is tried again", e);
+                LOGGER.log(Level.WARNING, "Background task failed and will be retried", e);
             }
         }
     }
@@ -225,7 +225,7 @@ final class BackgroundTasks implements AutoCloseable {
         Throwable cause = context.fabric().haltCause();
         if (cause != null) {
             stopping = true;
-            LOGGER.log(Level.ERROR, "this manager stops, because its replica has stopped: " + cause.getMessage());
+            LOGGER.log(Level.ERROR, "Stopping the manager because its replica halted: " + cause.getMessage());
             onHalt.run();
             return;
         }
@@ -280,7 +280,7 @@ final class BackgroundTasks implements AutoCloseable {
             detector.check();
         } catch (IOException e) {
             stopping = true;
-            LOGGER.log(Level.ERROR, "this manager stops: " + e.getMessage());
+            LOGGER.log(Level.ERROR, "Stopping the manager: " + e.getMessage());
             onRemoval.run();
         }
     }
@@ -295,7 +295,9 @@ final class BackgroundTasks implements AutoCloseable {
         if (since == null) {
             since = now;
             removedAtNanos = since;
-            LOGGER.log(Level.ERROR, "this manager was removed from the cluster and stops once it has no vote");
+            LOGGER.log(
+                    Level.ERROR,
+                    "This manager was removed from the cluster and will stop once it is no longer a voter");
         }
         LogStatus log = context.fabric().log().status();
         if (!log.voters().contains(log.self()) || now - since >= DEMOTION_TIMEOUT.toNanos()) {

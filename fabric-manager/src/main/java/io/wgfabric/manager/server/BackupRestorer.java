@@ -70,8 +70,9 @@ public final class BackupRestorer {
         Backup backup = Backup.parse(read(file));
         Backup.Header header = backup.header();
         if (keyFile == null) {
-            throw new IOException("name the sealing key with --backup-key: the file sealing.key in the data folder of"
-                    + " any manager of cluster " + header.cluster() + ", key " + header.sealedUnder());
+            throw new IOException("a sealing key is required; pass --backup-key with the sealing.key"
+                    + " file from the data directory of any manager of cluster " + header.cluster() + " (key "
+                    + header.sealedUnder() + ")");
         }
         byte[] key = SealingKeyFile.open(keyFile, passphrase).sealingKey();
         BackupRestorer restorer = new BackupRestorer(header, backup.open(new Sealer(key)), key);
@@ -83,13 +84,13 @@ public final class BackupRestorer {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(Backup.MAX_BYTES + 1);
             if (bytes.length > Backup.MAX_BYTES) {
-                throw new IOException(file + " is larger than any backup: more than " + Backup.MAX_BYTES + " bytes");
+                throw new IOException(file + " exceeds the maximum backup size of " + Backup.MAX_BYTES + " bytes");
             }
             return bytes;
         } catch (NoSuchFileException e) {
-            throw new IOException("there is no file " + file, e);
+            throw new IOException("file not found: " + file, e);
         } catch (AccessDeniedException e) {
-            throw new IOException("no right to read " + file + ": run as its owner", e);
+            throw new IOException("cannot read " + file + ": permission denied; run as its owner", e);
         }
     }
 
@@ -166,6 +167,6 @@ public final class BackupRestorer {
 
     @Override
     public String toString() {
-        return "Restore[" + header + "]";
+        return "BackupRestorer[" + header + "]";
     }
 }

@@ -32,7 +32,9 @@ final class BootstrapSubmitter {
                 if (!retry) {
                     throw e.getCause() instanceof TimeoutException
                             ? new LogException(
-                                    LogException.Outcome.UNKNOWN, "this manager does not become the leader", e)
+                                    LogException.Outcome.UNKNOWN,
+                                    "timed out waiting for this manager to become the leader",
+                                    e)
                             : e;
                 }
                 Sleeper.sleepMillis(20);

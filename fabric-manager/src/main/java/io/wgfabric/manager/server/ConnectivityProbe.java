@@ -41,7 +41,7 @@ public final class ConnectivityProbe {
         try {
             InetSocketAddress address = target.resolve();
             if (address.isUnresolved()) {
-                throw new IOException("there is no host " + target.host());
+                throw new IOException("cannot resolve host " + target.host());
             }
             socket.setSoTimeout(TIMEOUT_MILLIS);
             socket.connect(address, TIMEOUT_MILLIS);

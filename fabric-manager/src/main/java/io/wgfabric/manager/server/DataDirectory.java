@@ -190,8 +190,8 @@ final class DataDirectory implements AutoCloseable {
 
     private void requireNoManager() throws IOException {
         if (Files.exists(root.resolve(SETTINGS))) {
-            throw new IOException(root + " holds a manager already; start it with 'fabric server run --data " + root
-                    + "', or choose another --data");
+            throw new IOException(root + " already contains a manager; start it with 'fabric server run --data " + root
+                    + "', or use a different --data");
         }
         boolean logExists = Files.exists(root.resolve(RAFT));
         // These files exist only if the manager joined a cluster or served; an interrupted init does not leave them.
@@ -199,12 +199,12 @@ final class DataDirectory implements AutoCloseable {
                 || Files.exists(root.resolve(NODE).resolve(JOINING))
                 || (nodeStore().hasJoined() && !logExists);
         if (admitted && logExists) {
-            throw new IOException(root.resolve(SETTINGS) + " is missing, and " + root + " has more of a manager;"
-                    + " restore it from a backup, or choose another --data");
+            throw new IOException(root.resolve(SETTINGS) + " is missing, but " + root
+                    + " contains other manager data; restore the file from a backup, or use a different --data");
         }
         boolean hasLeftovers = logExists || Files.exists(root.resolve(NODE)) || Files.exists(root.resolve(SEALING_KEY));
         if (!admitted && hasLeftovers) {
-            LOGGER.log(Level.INFO, "{0} has what an init or a restore left that was killed; it is removed", root);
+            LOGGER.log(Level.INFO, "Removing files left in {0} by an interrupted init or restore", root);
             erase();
         }
     }
@@ -217,8 +217,8 @@ final class DataDirectory implements AutoCloseable {
 
     private static void requireManager(Path root) throws IOException {
         if (!Files.exists(root.resolve(SETTINGS))) {
-            throw new IOException("no manager has its data in " + root
-                    + "; begin with 'fabric server init' or 'fabric server join', or name its folder with --data");
+            throw new IOException("no manager data found in " + root
+                    + "; run 'fabric server init' or 'fabric server join' first, or specify the directory with --data");
         }
     }
 
@@ -230,9 +230,10 @@ final class DataDirectory implements AutoCloseable {
                     Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         } catch (AccessDeniedException e) {
-            throw new IOException("no right to write " + root + ": run as its owner, or choose another --data", e);
+            throw new IOException(
+                    "cannot write " + root + ": permission denied; run as its owner or use a different --data", e);
         } catch (IOException e) {
-            throw new IOException("cannot write " + root + ": " + e.getMessage() + "; choose another --data", e);
+            throw new IOException("cannot write " + root + ": " + e.getMessage() + "; use a different --data", e);
         }
         FileLock fileLock = null;
         try {
@@ -246,7 +247,7 @@ final class DataDirectory implements AutoCloseable {
             }
         }
         if (fileLock == null) {
-            throw new IOException(root + " is in use by a manager that runs; stop it first");
+            throw new IOException(root + " is in use by a running manager; stop it first");
         }
         return channel;
     }
@@ -355,9 +356,9 @@ final class DataDirectory implements AutoCloseable {
         try {
             return Json.mapper().readValue(Files.readAllBytes(root.resolve(name)), type);
         } catch (JacksonException e) {
-            throw new IOException(root.resolve(name) + " is damaged; restore it from a backup", e);
+            throw new IOException(root.resolve(name) + " is corrupt; restore it from a backup", e);
         } catch (AccessDeniedException e) {
-            throw new IOException("no right to read " + root.resolve(name) + ": run as its owner", e);
+            throw new IOException("cannot read " + root.resolve(name) + ": permission denied; run as its owner", e);
         }
     }
 
@@ -368,7 +369,7 @@ final class DataDirectory implements AutoCloseable {
      */
     Netmap loadNetmap(InstantSource clock) throws IOException {
         NodeStore node = nodeStore();
-        SignedNetmap stored = node.netmap().orElseThrow(() -> new IOException(root + " has no configuration"));
+        SignedNetmap stored = node.netmap().orElseThrow(() -> new IOException("no netmap found in " + root));
         return new NetmapVerifier(node.identity().cluster(), node::trustedCas, clock)
                 .restore(stored)
                 .verified()

@@ -263,7 +263,7 @@ public final class FabricServer implements AutoCloseable {
         }
         LOGGER.log(
                 Level.INFO,
-                "manager {0} serves cluster {1} at {2}",
+                "Manager {0} is serving cluster {1} at {2}",
                 self().name(),
                 context.keyring().cluster(),
                 advertised.services().api());
@@ -347,9 +347,7 @@ public final class FabricServer implements AutoCloseable {
                 resource.close();
             } catch (Exception e) {
                 LOGGER.log(
-                        Level.WARNING,
-                        "not closed cleanly: " + resource.getClass().getSimpleName(),
-                        e);
+                        Level.WARNING, "Failed to close " + resource.getClass().getSimpleName(), e);
             }
         }
     }

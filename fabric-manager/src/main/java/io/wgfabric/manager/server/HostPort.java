@@ -41,9 +41,9 @@ public record HostPort(String host, int port) {
                 return new HostPort(host, port);
             }
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("'" + text + "' is not HOST or HOST:PORT", e);
+            throw new IllegalArgumentException("invalid address '" + text + "': expected HOST or HOST:PORT", e);
         }
-        throw new IllegalArgumentException("'" + text + "' is not HOST or HOST:PORT");
+        throw new IllegalArgumentException("invalid address '" + text + "': expected HOST or HOST:PORT");
     }
 
     /** Resolves the host, blocking on DNS. */
@@ -60,7 +60,7 @@ public record HostPort(String host, int port) {
                     .limit(Limits.MAX_ENDPOINTS)
                     .toList();
         } catch (UnknownHostException e) {
-            throw new IOException("the host '" + host + "' is not known; give --advertise an address", e);
+            throw new IOException("cannot resolve host '" + host + "'; pass an IP address to --advertise", e);
         }
     }
 

@@ -19,7 +19,7 @@ public final class InProcessAgentLauncher implements AgentLauncher {
         try {
             WireGuardBackends.open(settings.interfaceName(), Set.of());
         } catch (NetworkConfigException e) {
-            throw new IOException(e.getMessage() + "; a manager without a tunnel is started with --no-tunnel", e);
+            throw new IOException(e.getMessage() + "; to run the manager without WireGuard, use --no-tunnel", e);
         }
     }
 

@@ -19,7 +19,7 @@ final class InitCleanupHook implements AutoCloseable {
 
     /** Registers the hook for a newly created data directory. */
     static InitCleanupHook register(DataDirectory directory) {
-        Thread hook = new Thread(() -> discard(directory), "fabric-undo");
+        Thread hook = new Thread(() -> discard(directory), "fabric-cleanup");
         Runtime.getRuntime().addShutdownHook(hook);
         return new InitCleanupHook(hook);
     }
@@ -28,7 +28,7 @@ final class InitCleanupHook implements AutoCloseable {
         try {
             directory.discard();
         } catch (IOException e) {
-            LOGGER.log(Level.ERROR, "what is half made could not be removed: {0}", e.getMessage());
+            LOGGER.log(Level.ERROR, "Failed to remove the partially initialized data directory: {0}", e.getMessage());
         }
     }
 
@@ -37,7 +37,7 @@ final class InitCleanupHook implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException e) {
-            LOGGER.log(Level.DEBUG, "the process stops already, and the folder is being removed");
+            LOGGER.log(Level.DEBUG, "Shutdown is already in progress; the data directory is being removed");
         }
     }
 }

@@ -77,6 +77,6 @@ record InitialManager(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair, X
 
     @Override
     public String toString() {
-        return "FirstManager[" + self + "]";
+        return "InitialManager[" + self + "]";
     }
 }

@@ -75,10 +75,10 @@ final class ManagerAddressBook {
                 .collect(Collectors.joining(", "));
         String prefix = "waiting for a majority of the managers";
         if (missing.isEmpty() && !log.voters().isEmpty()) {
-            return prefix + ", all of which are connected";
+            return prefix + " to respond (all are connected)";
         }
         return prefix + (missing.isEmpty() ? "" : ": " + missing) + " at "
                 + String.join(", ", new TreeSet<>(known.replication()))
-                + "; start them, or say where they are now: fabric server run --manager HOST";
+                + "; start them, or pass their new addresses with 'fabric server run --manager HOST'";
     }
 }

@@ -83,7 +83,7 @@ final class ManagerCertificateRenewer {
             credentials.setCertificate(renewed);
             LOGGER.log(
                     Level.INFO,
-                    "this manager''s certificate is renewed and valid until {0}",
+                    "Renewed the manager certificate; valid until {0}",
                     renewed.getNotAfter().toInstant());
         } catch (IOException e) {
             throw new UncheckedIOException(e.getMessage(), e);

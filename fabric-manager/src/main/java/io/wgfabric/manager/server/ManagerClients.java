@@ -63,7 +63,7 @@ public final class ManagerClients {
                 operator.withManagers(managers).write(file);
             }
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "{0} is not told where the managers are now: {1}", file, e.getMessage());
+            LOGGER.log(Level.DEBUG, "Failed to update the manager addresses in {0}: {1}", file, e.getMessage());
         }
     }
 
@@ -79,8 +79,8 @@ public final class ManagerClients {
         } catch (IOException e) {
             LOGGER.log(
                     Level.WARNING,
-                    "the cluster has another authority and {0} cannot be written: get another operator''s file before the"
-                            + " old authority is retired ({1})",
+                    "The cluster has a new CA, but {0} cannot be updated; obtain"
+                            + " a new operator file before the old CA is retired ({1})",
                     file,
                     e.getMessage());
         }
@@ -151,16 +151,18 @@ public final class ManagerClients {
                         new ControlClient(ManagerCredentials.of(node).sslContext(trust), managers, null), trust);
             }
         } catch (AccessDeniedException e) {
-            throw new IOException("no right to read " + dataDirectory + "; run as its owner, or use --context", e);
+            throw new IOException(
+                    "cannot read " + dataDirectory + ": permission denied; run as its owner or use --context", e);
         } catch (JacksonException e) {
-            throw new IOException(dataDirectory + " is damaged; restore it from a backup, or use --context", e);
+            throw new IOException(
+                    "data directory " + dataDirectory + " is corrupt; restore it from a backup or use --context", e);
         }
         boolean readable = !Files.exists(dataDirectory) || Files.isExecutable(dataDirectory);
         throw new IOException(
                 readable
-                        ? "no credential in " + dataDirectory
-                                + "; name an operator's file with --context or FABRIC_CONTEXT"
-                        : "no right to read " + dataDirectory + "; run as its owner, or use --context");
+                        ? "no credential found in " + dataDirectory
+                                + "; specify an operator file with --context or FABRIC_CONTEXT"
+                        : "cannot read " + dataDirectory + ": permission denied; run as its owner or use --context");
     }
 
     private static ClientWithTrust forOperator(

@@ -75,6 +75,6 @@ final class ManagerCredentials {
 
     @Override
     public String toString() {
-        return "Credentials[" + keyManager.certificate().getSubjectX500Principal() + "]";
+        return "ManagerCredentials[" + keyManager.certificate().getSubjectX500Principal() + "]";
     }
 }

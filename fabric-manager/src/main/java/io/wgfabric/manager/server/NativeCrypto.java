@@ -37,7 +37,7 @@ public final class NativeCrypto {
                 }
             }
         } catch (RuntimeException | Error e) {
-            LOGGER.log(Level.DEBUG, "Java's own cryptography is used: {0}", e.toString());
+            LOGGER.log(Level.DEBUG, "Falling back to the JDK crypto provider: {0}", e.toString());
         }
         return false;
     }

@@ -49,7 +49,7 @@ public record OperatorFile(
 
         @Override
         public String toString() {
-            return "SignIn[" + issuer + "]";
+            return "OidcSession[" + issuer + "]";
         }
     }
 
@@ -71,7 +71,7 @@ public record OperatorFile(
         try {
             tokens = OpenIdClient.discover(signIn.issuer(), signIn.client()).refresh(signIn.refreshToken());
         } catch (SignInRejectedException e) {
-            throw new IOException(e.getMessage() + "; sign in again: fabric operator login", e);
+            throw new IOException(e.getMessage() + "; sign in again with 'fabric operator login'", e);
         }
         OperatorFile refreshed = new OperatorFile(
                 cluster,
@@ -92,11 +92,12 @@ public record OperatorFile(
         try {
             return Json.mapper().readValue(Files.readAllBytes(file), OperatorFile.class);
         } catch (NoSuchFileException e) {
-            throw new IOException("there is no file " + file + "; name another with --context", e);
+            throw new IOException("operator file " + file + " not found; specify another with --context", e);
         } catch (AccessDeniedException e) {
-            throw new IOException("no right to read " + file + "; run as its owner, or name another --context", e);
+            throw new IOException(
+                    "cannot read " + file + ": permission denied; run as its owner or use a different --context", e);
         } catch (JacksonException e) {
-            throw new IOException(file + " is no operator's file, or is damaged", e);
+            throw new IOException(file + " is not a valid operator file", e);
         }
     }
 

@@ -36,7 +36,7 @@ public final class PortChecker {
         try {
             return InetAddress.getByName(settings.bind());
         } catch (IOException e) {
-            throw new IOException("the address '" + settings.bind() + "' is not known; choose another --bind", e);
+            throw new IOException("cannot resolve bind address '" + settings.bind() + "'; use a different --bind", e);
         }
     }
 
@@ -55,8 +55,8 @@ public final class PortChecker {
             socket.bind(new InetSocketAddress(bind, port));
         } catch (IOException e) {
             throw new IOException(
-                    "UDP port " + port + " cannot be had (" + e.getMessage()
-                            + "); choose another with --stun-port, or 0 to do without STUN",
+                    "cannot bind UDP port " + port + " (" + e.getMessage()
+                            + "); choose another with --stun-port, or 0 to disable STUN",
                     e);
         }
     }
@@ -68,7 +68,7 @@ public final class PortChecker {
             socket.bind(new InetSocketAddress(bind, port));
         } catch (IOException e) {
             throw new IOException(
-                    "TCP port " + port + " cannot be had (" + e.getMessage() + "); choose another with " + option, e);
+                    "cannot bind TCP port " + port + " (" + e.getMessage() + "); choose another with " + option, e);
         }
     }
 }

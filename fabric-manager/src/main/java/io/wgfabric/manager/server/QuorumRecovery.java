@@ -104,7 +104,8 @@ public final class QuorumRecovery implements AutoCloseable {
             ServerSettings settings = directory.settings();
             NodeStore.Identity identity = directory.nodeStore().identity();
             if (!directory.hasLog()) {
-                throw new IOException("the log of this manager is gone; recover on another, or restore a backup");
+                throw new IOException(
+                        "the Raft log is missing on this manager; recover on another manager or restore a backup");
             }
             OfflineReplica replay = new OfflineReplica();
             boolean voter;
@@ -130,8 +131,8 @@ public final class QuorumRecovery implements AutoCloseable {
     private static RecoveryPlan plan(EpochState epoch, FabricView view, NodeId self, boolean voter) throws IOException {
         Node node = view.node(self)
                 .filter(candidate -> candidate.isManager() && candidate.isActive())
-                .orElseThrow(() -> new IOException("by its state, at revision " + view.revision()
-                        + ", this is no active manager of the cluster; recover on another, or restore a backup"));
+                .orElseThrow(() -> new IOException("this node is not an active manager as of revision "
+                        + view.revision() + "; recover on another manager or restore a backup"));
         boolean inProgress = epoch.recovering() != null;
         return new RecoveryPlan(
                 view.cluster().orElseThrow().id(),
@@ -170,11 +171,12 @@ public final class QuorumRecovery implements AutoCloseable {
     }
 
     private void requireOthersDown() throws IOException {
-        environment.progress().accept("asking the other managers whether they are there");
+        environment.progress().accept("checking whether the other managers are reachable");
         List<String> reachable = reachableManagers();
         if (!reachable.isEmpty()) {
-            throw new IOException("manager " + String.join(", ", reachable) + " answers: while others live this would"
-                    + " split the cluster; start those that you have, or stop them for good and repeat this");
+            throw new IOException("manager " + String.join(", ", reachable)
+                    + " is still reachable, so recovery would split the cluster; restart the"
+                    + " surviving managers, or shut them down permanently and retry");
         }
     }
 

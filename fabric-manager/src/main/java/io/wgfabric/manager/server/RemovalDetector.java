@@ -65,7 +65,7 @@ final class RemovalDetector {
         try {
             storedVersion = directory.loadNetmap(fabric.clock()).stateVersion();
         } catch (CryptoException e) {
-            LOGGER.log(Level.WARNING, "the stored configuration cannot be verified: {0}", e.getMessage());
+            LOGGER.log(Level.WARNING, "Cannot verify the stored netmap: {0}", e.getMessage());
             storedVersion = StateVersion.NONE;
         }
         StateVersion minVersion = storedVersion;
@@ -89,12 +89,11 @@ final class RemovalDetector {
             StateVersion ownVersion = localVersion.get();
             throw new IOException(
                     removedAt.epoch() > ownVersion.epoch()
-                            ? "the cluster was recovered as epoch " + removedAt.epoch()
-                                    + ", and this manager was left behind in"
-                                    + " epoch " + ownVersion.epoch()
-                                    + "; remove its data folder and join again with a new token"
-                            : "this manager is no member of the cluster any more; remove its data folder and join again"
-                                    + " with a new token");
+                            ? "the cluster was recovered to epoch " + removedAt.epoch()
+                                    + " without this manager, which is still in epoch " + ownVersion.epoch()
+                                    + "; delete its data directory and rejoin with a new token"
+                            : "this manager is no longer a cluster member; delete"
+                                    + " its data directory and rejoin with a new token");
         }
         if (System.nanoTime() - lastPollNanos >= POLL_INTERVAL.toNanos()) {
             lastPollNanos = System.nanoTime();

@@ -52,8 +52,8 @@ final class ReplicaCatchUp {
                 () -> addressBook.describeMissing(fabric.log().status()),
                 progress);
         if (!isMember(fabric, self)) {
-            throw new IOException("this manager is no member of the cluster any more;"
-                    + " remove its data folder and join again with a new token");
+            throw new IOException(
+                    "this manager is no longer a cluster member; delete its data directory and rejoin with a new token");
         }
         long startNanos = System.nanoTime();
         while (!isClusterTimeReady(fabric) && System.nanoTime() - startNanos < CLUSTER_TIME_TIMEOUT.toNanos()) {
@@ -74,7 +74,7 @@ final class ReplicaCatchUp {
                 () -> fabric.log().status().voters().contains(self.text()),
                 null,
                 () -> {},
-                () -> "the state is here, waiting for a vote",
+                () -> "waiting for promotion to voter; the replica has caught up",
                 progress);
     }
 
@@ -118,8 +118,7 @@ final class ReplicaCatchUp {
             Throwable cause = fabric.haltCause();
             if (cause != null || fabric.log().status().role() == LogStatus.Role.HALTED) {
                 throw new IOException(
-                        "this replica has stopped: " + (cause == null ? "its log is closed" : cause.getMessage()),
-                        cause);
+                        "replica halted: " + (cause == null ? "the log is closed" : cause.getMessage()), cause);
             }
             if (removalDetector != null) {
                 removalDetector.check();

@@ -50,7 +50,7 @@ final class SealingKeyFile {
             PassphraseCipher.@Nullable EncryptedSecret locked) {
         @Override
         public String toString() {
-            return "SealingKeyFile.Stored";
+            return "KeyFileContents";
         }
     }
 
@@ -76,7 +76,7 @@ final class SealingKeyFile {
     static SealingKeyFile create(Path file, byte @Nullable [] sealingKey, PassphraseProvider passphrase)
             throws IOException {
         if (Files.exists(file)) {
-            throw new IOException(file + " exists already; choose another --sealing-key");
+            throw new IOException(file + " already exists; use a different --sealing-key");
         }
         byte[] secret = passphrase.read(false);
         SealingKeyFile created = new SealingKeyFile(
@@ -108,7 +108,7 @@ final class SealingKeyFile {
         }
         SealingKeyFile existing = open(file, passphrase);
         if (existing.sealingKey != null) {
-            throw new IOException(file + " is another manager's; choose another --sealing-key");
+            throw new IOException(file + " belongs to another manager; use a different --sealing-key");
         }
         return existing;
     }
@@ -125,7 +125,7 @@ final class SealingKeyFile {
         } catch (JacksonException | CryptoException e) {
             String reason = e instanceof CryptoException
                     ? file + ": " + e.getMessage()
-                    : file + " is no sealing key, or damaged";
+                    : file + " is not a valid sealing key file";
             throw new IOException(reason + (reason.contains("passphrase") ? "" : "; restore it from a backup"), e);
         } finally {
             Arrays.fill(bytes, (byte) 0);
@@ -135,25 +135,27 @@ final class SealingKeyFile {
     private static byte[] read(Path file) throws IOException {
         try {
             if (Files.getPosixFilePermissions(file).stream().anyMatch(NON_OWNER_PERMISSIONS::contains)) {
-                throw new IOException("others than its owner have rights to " + file + "; run: chmod 600 " + file);
+                throw new IOException(file + " is accessible to other users; run 'chmod 600 " + file + "'");
             }
             if (Files.size(file) > MAX_BYTES) {
-                throw new IOException(file + " is no sealing key; name another with --sealing-key");
+                throw new IOException(file + " is not a valid sealing key file; specify another with --sealing-key");
             }
             return Files.readAllBytes(file);
         } catch (NoSuchFileException e) {
             throw new IOException(
-                    file + " is missing; restore it, name it with --sealing-key, or join again with another --data", e);
+                    "sealing key file " + file + " not found; restore it, specify its path with --sealing-key,"
+                            + " or rejoin with a different --data",
+                    e);
         } catch (AccessDeniedException e) {
-            throw new IOException("no right to read " + file + "; run as its owner", e);
+            throw new IOException("cannot read " + file + ": permission denied; run as its owner", e);
         }
     }
 
     private static SealingKeyFile open(Path file, KeyFileContents stored, PassphraseProvider passphrase)
             throws IOException {
         if (stored.version() != VERSION) {
-            throw new IOException(file + " has version " + stored.version() + ", and this program knows " + VERSION
-                    + "; install a newer version");
+            throw new IOException(file + " has unsupported format version " + stored.version() + " (supported: "
+                    + VERSION + "); upgrade to a newer release");
         }
         PassphraseCipher.EncryptedSecret locked = stored.locked();
         byte[] managerKey = stored.managerKey();
@@ -161,14 +163,15 @@ final class SealingKeyFile {
             return unlock(file, locked, passphrase);
         }
         if (managerKey == null) {
-            throw new CryptoException("the manager's key is missing");
+            throw new CryptoException("the manager's private key is missing");
         }
         byte[] unusedPassphrase = passphrase.read(false);
         if (unusedPassphrase != null) {
             Arrays.fill(unusedPassphrase, (byte) 0);
             LOGGER.log(
                     Level.WARNING,
-                    "{0} is not locked, so the passphrase protects nothing; lock it: fabric server passphrase",
+                    "Ignoring the passphrase because {0} is not encrypted;"
+                            + " encrypt it with ''fabric server passphrase''",
                     file);
         }
         return new SealingKeyFile(file, ManagerKey.of(managerKey), stored.sealingKey(), null);
@@ -179,7 +182,7 @@ final class SealingKeyFile {
         byte[] secret = passphrase.read(true);
         if (secret == null) {
             throw new IOException(
-                    file + " is locked; give its passphrase with --passphrase-file or as FABRIC_PASSPHRASE");
+                    file + " is encrypted; supply its passphrase with --passphrase-file or FABRIC_PASSPHRASE");
         }
         try {
             PassphraseCipher lock = PassphraseCipher.of(locked, secret);
@@ -206,7 +209,7 @@ final class SealingKeyFile {
     /** Returns a copy of the sealing key, which the caller must wipe. */
     byte[] sealingKey() throws IOException {
         if (sealingKey == null) {
-            throw new IOException(file + " has no sealing key: the join is not complete; join again");
+            throw new IOException(file + " contains no sealing key because the join did not complete; retry the join");
         }
         return sealingKey.clone();
     }

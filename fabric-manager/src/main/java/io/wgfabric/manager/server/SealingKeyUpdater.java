@@ -84,18 +84,19 @@ final class SealingKeyUpdater {
     private void installWrappedKey(FabricView view) throws IOException {
         byte[] newKey = SealingKeyRotation.unwrap(view, self, file.managerKey());
         if (newKey == null) {
-            throw new CryptoException("this is not the sealing key of this cluster, and the newest one was not given to"
-                    + " this manager: restore the key file, or remove this manager and join again");
+            throw new CryptoException(
+                    "the local sealing key does not match the cluster's, and the current key was not wrapped"
+                            + " for this manager; restore the key file, or remove this manager and rejoin");
         }
         try {
             if (!SealingKeyRotation.unsealsAll(view, newKey)) {
-                throw new CryptoException("the cluster's secrets are not sealed under the key that was given to this"
-                        + " manager; rotate the sealing key again");
+                throw new CryptoException("the sealing key wrapped for this manager cannot unseal"
+                        + " the cluster's secrets; rotate the sealing key again");
             }
             file.replace(newKey);
             LOGGER.log(
                     Level.INFO,
-                    "the sealing key is of generation {0} now, and stored",
+                    "Saved sealing key generation {0}",
                     Integer.toString(view.sealingKeyState().generation()));
         } finally {
             Arrays.fill(newKey, (byte) 0);

@@ -94,7 +94,7 @@ final class ServerLauncher {
                     directory.nodeStore(), joinOptions(settings, token, managers, advertised), environment.progress());
             Bytes sealingKey = response.sealingKey();
             if (sealingKey == null) {
-                throw new ControlException(403, "untrusted", "the manager's answer has no sealing key");
+                throw new ControlException(403, "untrusted", "the join response contains no sealing key");
             }
             keyFile.replace(sealingKey.toArray());
             Netmap netmap = directory.loadNetmap(environment.clock());
@@ -141,8 +141,8 @@ final class ServerLauncher {
             ServerSettings stored = directory.settings();
             if (!settings.name().equals(stored.name())
                     || !settings.interfaceName().equals(stored.interfaceName())) {
-                throw new IOException("a manager keeps the name and the interface that it joined with: " + stored.name()
-                        + ", " + stored.interfaceName());
+                throw new IOException("cannot change the name or interface of a manager after it has joined (name "
+                        + stored.name() + ", interface " + stored.interfaceName() + ")");
             }
             requireNoClone(directory, stored, environment);
             keyFile = SealingKeyFile.open(directory.sealingKey(settings), environment.passphrase());
@@ -184,8 +184,8 @@ final class ServerLauncher {
                 remote -> remote.node().equals(identity.node()),
                 environment.clock());
         if (ConnectivityProbe.isTrustedServer(api, credentials.sslContext(selfTrust))) {
-            throw new IOException("this manager runs already, at " + api + ": " + directory.root()
-                    + " is a copy of its folder, and a copy must not run; join with a new --data and a new token");
+            throw new IOException("this manager is already running at " + api + ": " + directory.root()
+                    + " is a copy of its data directory and must not be used; join with a new --data and a new token");
         }
     }
 
@@ -260,7 +260,7 @@ final class ServerLauncher {
         try {
             addressBook.addNames(directory.loadNetmap(clock));
         } catch (CryptoException e) {
-            LOGGER.log(Level.WARNING, "the stored configuration cannot be verified: {0}", e.getMessage());
+            LOGGER.log(Level.WARNING, "Cannot verify the stored netmap: {0}", e.getMessage());
         }
         return addressBook;
     }
@@ -271,13 +271,13 @@ final class ServerLauncher {
      */
     private static void requireIntact(DataDirectory directory, DataDirectory.EpochState epoch) throws IOException {
         if (epoch.recovering() != null) {
-            throw new IOException("a recovery to epoch " + epoch.number() + " was begun in " + directory.root()
-                    + " and not finished; finish it: fabric server recover --data " + directory.root() + " --yes");
+            throw new IOException("recovery to epoch " + epoch.number() + " in " + directory.root()
+                    + " was interrupted; finish it with 'fabric server recover --data " + directory.root() + " --yes'");
         }
         if (epoch.begun() && !directory.hasLog()) {
-            throw new IOException("the log of this manager is gone from " + directory.root()
-                    + ", and others rely on what was in it; on another manager 'fabric node remove' this one, then"
-                    + " remove the folder and join again with a new token");
+            throw new IOException("the Raft log is missing from " + directory.root()
+                    + ", so this manager cannot rejoin safely; remove it with 'fabric node remove'"
+                    + " on another manager, then delete the directory and join with a new token");
         }
     }
 
@@ -310,7 +310,7 @@ final class ServerLauncher {
             } catch (CryptoException e) {
                 LOGGER.log(
                         warned.getAndSet(true) ? Level.DEBUG : Level.WARNING,
-                        "the certificate of this manager is not looked after yet: {0}",
+                        "Cannot check the manager certificate for renewal yet: {0}",
                         e.getMessage());
             }
         };

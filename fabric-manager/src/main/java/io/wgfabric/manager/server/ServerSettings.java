@@ -48,13 +48,13 @@ public record ServerSettings(
             checkPort(stunPort);
         }
         if (port == replicationPort) {
-            throw new IllegalArgumentException("the REST port and the replication port must differ");
+            throw new IllegalArgumentException("the API port and the replication port must differ");
         }
         if (wireguardPort == sparePort) {
-            throw new IllegalArgumentException("the ports of the two WireGuard planes must differ");
+            throw new IllegalArgumentException("the main and spare WireGuard ports must differ");
         }
         if (stunPort == wireguardPort || stunPort == sparePort) {
-            throw new IllegalArgumentException("the STUN port and those of WireGuard must differ");
+            throw new IllegalArgumentException("the STUN port must differ from the WireGuard ports");
         }
     }
 
@@ -115,7 +115,7 @@ public record ServerSettings(
 
     private static void checkPort(int port) {
         if (port < 1 || port > 65_535) {
-            throw new IllegalArgumentException("a port lies between 1 and 65535, not " + port);
+            throw new IllegalArgumentException("port must be between 1 and 65535, got " + port);
         }
     }
 }

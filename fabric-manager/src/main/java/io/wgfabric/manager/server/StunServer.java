@@ -80,7 +80,7 @@ final class StunServer implements AutoCloseable {
             } catch (ClosedChannelException e) {
                 return;
             } catch (IOException e) {
-                LOGGER.log(Level.ERROR, "STUN is not answered any more: {0}", e.getMessage());
+                LOGGER.log(Level.ERROR, "STUN server stopped: {0}", e.getMessage());
                 return;
             }
         }
@@ -106,7 +106,7 @@ final class StunServer implements AutoCloseable {
             throw e;
         } catch (IOException e) {
             // A send failure, such as an unreachable network, affects only this client.
-            LOGGER.log(Level.DEBUG, "a STUN answer was not sent: {0}", e.getMessage());
+            LOGGER.log(Level.DEBUG, "Failed to send STUN response: {0}", e.getMessage());
         }
     }
 

@@ -1,103 +1,103 @@
-import { change, get } from "./api.js";
-import { ask, attempt } from "./dialog.js";
-import { button, el, field, moment, mono, show, table } from "./dom.js";
+import { get, mutate } from "./api.js";
+import { confirmDialog, runAction } from "./dialog.js";
+import { button, el, field, mono, relativeTime, render, table } from "./dom.js";
 
-export const title = "Access";
+export const title = "Access policy";
 
-const list = (values) => mono(values.join(", "));
+const monoList = (values) => mono(values.join(", "));
 
-const ports = (values) => (values ? list(values) : "all");
+const ports = (values) => (values ? monoList(values) : "all");
 
-/** Makes a table under a heading, if there is anything in it. */
-const part = (heading, caption, columns, rows) =>
+/** Returns a heading and a table, or nothing if there are no rows. */
+const tableSection = (heading, caption, columns, rows) =>
   rows.length === 0 ? [] : [el("h2", {}, heading), table(caption, columns, rows)];
 
-function effect(found) {
-  if (found.failures.length > 0) {
-    return `Refused: ${found.failures.join("; ")}`;
+function describeTestResult(result) {
+  if (result.failures.length > 0) {
+    return `Rejected: ${result.failures.join("; ")}`;
   }
-  const passed = `It passes its ${found.tests} tests`;
-  return found.pairs === undefined
+  const passed = `Policy is valid (tests passed: ${result.tests})`;
+  return result.pairs === undefined
     ? `${passed}.`
-    : `${passed}. It would close something between ${found.closed} of ${found.pairs} pairs of nodes, and open something between ${found.opened}.`;
+    : `${passed}. It would remove access for ${result.closed} of ${result.pairs} node pairs and add access for ${result.opened}.`;
 }
 
-function question() {
-  const answer = el("p", { role: "status", class: "said" });
+function accessCheckForm() {
+  const output = el("p", { role: "status", class: "said" });
   const form = el("form", {},
     field("From", el("input", { id: "from", name: "from", required: true, class: "mono", placeholder: "web-1" })),
     field("To", el("input", { id: "to", name: "to", required: true, class: "mono", placeholder: "db-1" })),
     field("Port", el("input", { id: "port", name: "port", required: true, class: "mono", placeholder: "tcp/5432" })),
-    el("button", { type: "submit", class: "main" }, "May it?"));
+    el("button", { type: "submit", class: "main" }, "Check access"));
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     try {
-      const found = await get(`/v1/policy/explain?${new URLSearchParams(new FormData(form))}`);
-      answer.textContent = `${found.open ? "Yes" : "No"}: ${found.why}`;
-    } catch (refusal) {
-      answer.textContent = refusal.message;
+      const result = await get(`/v1/policy/explain?${new URLSearchParams(new FormData(form))}`);
+      output.textContent = `${result.open ? "Yes" : "No"}: ${result.why}`;
+    } catch (error) {
+      output.textContent = error.message;
     }
   });
-  return el("section", { class: "card" }, form, answer);
+  return el("section", { class: "card" }, form, output);
 }
 
-async function enforce(text, context) {
-  const found = await attempt(() => change("POST", "/v1/policy/test", JSON.parse(text)), "Tested");
-  if (found && await ask("Set this policy?", effect(found), "Set", [], true)) {
-    await attempt(() => change("PUT", "/v1/policy", JSON.parse(text)), "The policy is in force");
+async function applyPolicy(text, context) {
+  const result = await runAction(() => mutate("POST", "/v1/policy/test", JSON.parse(text)), "Policy tested");
+  if (result && await confirmDialog("Apply this policy?", describeTestResult(result), "Apply", [], true)) {
+    await runAction(() => mutate("PUT", "/v1/policy", JSON.parse(text)), "Policy applied");
     context.refresh();
   }
 }
 
-function draft(context) {
-  const answer = el("p", { role: "status", class: "said" });
+function policyEditor(context) {
+  const output = el("p", { role: "status", class: "said" });
   const text = el("textarea", { id: "draft", name: "draft", required: true, class: "mono", rows: "8", cols: "80", spellcheck: "false" });
-  const form = el("form", {}, field("A policy in JSON", text),
+  const form = el("form", {}, field("Policy (JSON)", text),
     el("button", { type: "submit", class: "main" }, "Test"),
-    context.isAdmin && button("Set", "set", () => enforce(text.value, context)));
+    context.isAdmin && button("Apply", "set", () => applyPolicy(text.value, context)));
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
-    answer.textContent = "";
-    const found = await attempt(() => change("POST", "/v1/policy/test", JSON.parse(text.value)), "Tested; nothing has changed");
-    if (found) {
-      answer.textContent = effect(found);
+    output.textContent = "";
+    const result = await runAction(() => mutate("POST", "/v1/policy/test", JSON.parse(text.value)), "Policy tested. No changes were applied.");
+    if (result) {
+      output.textContent = describeTestResult(result);
     }
   });
-  return { text, section: el("section", { class: "card" }, form, answer) };
+  return { text, section: el("section", { class: "card" }, form, output) };
 }
 
-export function open(place, context) {
+export function mount(container, context) {
   const policy = el("div", {});
   const versions = el("div", {});
-  const next = draft(context);
-  let shown = "";
-  place.append(question(), policy, el("h2", {}, "Try another policy"), next.section, el("h2", {}, "Versions"), versions);
+  const editor = policyEditor(context);
+  let lastFingerprint = "";
+  container.append(accessCheckForm(), policy, el("h2", {}, "Edit policy"), editor.section, el("h2", {}, "Versions"), versions);
   return {
     async update() {
-      const [now, all] = await Promise.all([get("/v1/policy"), get("/v1/policy/versions")]);
-      const mark = JSON.stringify([now, all]);
-      if (mark === shown) {
+      const [current, history] = await Promise.all([get("/v1/policy"), get("/v1/policy/versions")]);
+      const fingerprint = JSON.stringify([current, history]);
+      if (fingerprint === lastFingerprint) {
         return;
       }
-      shown = mark;
-      const { groups = {}, rules = [], tests = [] } = now.policy ?? {};
-      if (next.text.value === "" && now.policy) {
-        next.text.value = JSON.stringify(now.policy, null, 2);
+      lastFingerprint = fingerprint;
+      const { groups = {}, rules = [], tests = [] } = current.policy ?? {};
+      if (editor.text.value === "" && current.policy) {
+        editor.text.value = JSON.stringify(current.policy, null, 2);
       }
-      show(policy,
-        ...part("Nodes that let in everything", "They do not keep to the policy", ["Node", "Why"],
-          now.unfiltered.map((node) => [node.name, node.why])),
+      render(policy,
+        ...tableSection("Unfiltered nodes", "These nodes do not enforce the policy and accept all traffic", ["Node", "Reason"],
+          current.unfiltered.map((node) => [node.name, node.why])),
         el("h2", {}, "Rules"),
-        table("What no rule opens is closed", ["No.", "From", "To", "Ports"],
-          rules.map((rule, place) => [String(place + 1), list(rule.from), list(rule.to), ports(rule.ports)]),
-          now.policy ? "No rule: everything is closed." : "There is no access policy: every node reaches every other."),
-        ...part("Groups", "Names for several", ["Name", "Who"], Object.entries(groups).map(([name, who]) => [name, list(who)])),
-        ...part("Tests", "It passes all of them", ["From", "To", "Open", "Closed"],
-          tests.map((test) => [mono(test.from), mono(test.to), list(test.allow ?? []), list(test.deny ?? [])])));
-      show(versions, table("The newest last", ["Version", "Since", "By", "Rules"],
-        all.versions.map((version) => [String(version.version), moment(version.since), version.by,
-          version.rules === undefined ? "none: all open" : String(version.rules)]),
-        "There never was one."));
+        table("Traffic that no rule allows is denied", ["No.", "From", "To", "Ports"],
+          rules.map((rule, index) => [String(index + 1), monoList(rule.from), monoList(rule.to), ports(rule.ports)]),
+          current.policy ? "No rules: all traffic is denied." : "No access policy: all traffic between nodes is allowed."),
+        ...tableSection("Groups", "Named sets of selectors", ["Name", "Members"], Object.entries(groups).map(([name, members]) => [name, monoList(members)])),
+        ...tableSection("Tests", "All tests pass", ["From", "To", "Allow", "Deny"],
+          tests.map((test) => [mono(test.from), mono(test.to), monoList(test.allow ?? []), monoList(test.deny ?? [])])));
+      render(versions, table("Policy history, oldest first", ["Version", "Applied", "Applied by", "Rules"],
+        history.versions.map((version) => [String(version.version), relativeTime(version.since), version.by,
+          version.rules === undefined ? "no policy (allow all)" : String(version.rules)]),
+        "No policy has been applied yet."));
     },
   };
 }

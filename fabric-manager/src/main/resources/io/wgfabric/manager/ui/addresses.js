@@ -1,66 +1,66 @@
-import { change, list } from "./api.js";
-import { ask, attempt } from "./dialog.js";
-import { button, el, field, form, input, moment, mono, show, status, table } from "./dom.js";
+import { list, mutate } from "./api.js";
+import { confirmDialog, runAction } from "./dialog.js";
+import { button, el, field, form, input, mono, relativeTime, render, status, table } from "./dom.js";
 
 export const title = "Addresses";
 
-async function release(use, context) {
-  const answer = await ask(`Release ${use.address}?`, "Its reservation is dropped; if it has none, its rest ends.", "Release", [], true);
-  if (answer) {
-    await attempt(() => change("DELETE", `/v1/ipam/addresses/${encodeURIComponent(use.address)}`), `${use.address} is released`);
+async function release(allocation, context) {
+  const confirmed = await confirmDialog(`Release ${allocation.address}?`, "This deletes the reservation or, if there is none, ends the address’s cool-down.", "Release", [], true);
+  if (confirmed) {
+    await runAction(() => mutate("DELETE", `/v1/ipam/addresses/${encodeURIComponent(allocation.address)}`), `${allocation.address} released`);
     context.refresh();
   }
 }
 
-function reservation(context) {
-  const fields = [field("Address", input("address", { required: true, class: "mono" })), field("For the node of this name", input("name", { required: true }))];
-  return el("section", { class: "card" }, form("Reserve", fields, async (wish, filled) => {
-    if (await attempt(() => change("POST", "/v1/ipam/reservations", wish), `${wish.address} is reserved for ${wish.name}`)) {
-      filled.reset();
+function reservationForm(context) {
+  const fields = [field("Address", input("address", { required: true, class: "mono" })), field("Node name", input("name", { required: true }))];
+  return el("section", { class: "card" }, form("Reserve", fields, async (values, formElement) => {
+    if (await runAction(() => mutate("POST", "/v1/ipam/reservations", values), `${values.address} reserved for ${values.name}`)) {
+      formElement.reset();
       context.refresh();
     }
   }));
 }
 
 async function addPool(context) {
-  const wish = await ask("Add a pool", "A pool is never taken away.", "Add", [field("Network", input("pool", { required: true, class: "mono", placeholder: "10.81.0.0/16" }))]);
-  if (wish) {
-    await attempt(() => change("POST", "/v1/ipam/pools", wish), `${wish.pool} is added`);
+  const values = await confirmDialog("Add pool", "A pool cannot be removed once it has been added.", "Add", [field("Prefix (CIDR)", input("pool", { required: true, class: "mono", placeholder: "10.81.0.0/16" }))]);
+  if (values) {
+    await runAction(() => mutate("POST", "/v1/ipam/pools", values), `${values.pool} added`);
     context.refresh();
   }
 }
 
-export function open(place, context) {
-  const pools = el("div", {});
-  const uses = el("div", {});
-  let shown = "";
-  place.append(pools, el("h2", {}, "Addresses"));
-  if (context.mayAct) {
-    place.append(reservation(context), el("br"));
+export function mount(container, context) {
+  const poolTable = el("div", {});
+  const addressTable = el("div", {});
+  let lastFingerprint = "";
+  container.append(poolTable, el("h2", {}, "Addresses"));
+  if (context.canWrite) {
+    container.append(reservationForm(context), el("br"));
   }
   if (context.isAdmin) {
-    context.tools.append(button("Add a pool", "pool", () => addPool(context)));
+    context.toolbar.append(button("Add pool", "pool", () => addPool(context)));
   }
-  place.append(uses);
+  container.append(addressTable);
   return {
     async update() {
-      const [pool, use] = await Promise.all([list("/v1/ipam/pools"), list("/v1/ipam/addresses")]);
-      const mark = JSON.stringify([pool, use]);
-      if (mark === shown) {
+      const [pools, allocations] = await Promise.all([list("/v1/ipam/pools"), list("/v1/ipam/addresses")]);
+      const fingerprint = JSON.stringify([pools, allocations]);
+      if (fingerprint === lastFingerprint) {
         return;
       }
-      shown = mark;
-      show(pools, table("Pools, in the order in which they give addresses", ["Pool", "Size", "Leased", "Reserved", "Resting"],
-        pool.map((p) => [mono(p.pool), p.size > 1e15 ? Number(p.size).toExponential(1) : String(p.size), String(p.leased), String(p.reserved), String(p.resting)]),
-        "There is no pool."));
-      show(uses, table(`${use.length} addresses in use, reserved or at rest`,
-        ["Address", "State", "Node", "Reserved for", "Usable from", "Actions"],
-        use.map((u) => [mono(u.address), status(u.state), u.name ?? u.node ?? "", u.reservedFor ?? "",
-          u.usableFrom ? moment(u.usableFrom) : "",
-          context.mayAct && (u.reservedFor || u.state === "resting")
-            ? button("Release", u.address, () => release(u, context))
+      lastFingerprint = fingerprint;
+      render(poolTable, table("Address pools, in allocation order", ["Pool", "Size", "Leased", "Reserved", "In cool-down"],
+        pools.map((pool) => [mono(pool.pool), pool.size > 1e15 ? Number(pool.size).toExponential(1) : String(pool.size), String(pool.leased), String(pool.reserved), String(pool.resting)]),
+        "No address pools."));
+      render(addressTable, table(`${allocations.length} addresses leased, reserved or in cool-down`,
+        ["Address", "State", "Node", "Reserved for", "Available", "Actions"],
+        allocations.map((allocation) => [mono(allocation.address), status(allocation.state), allocation.name ?? allocation.node ?? "", allocation.reservedFor ?? "",
+          allocation.usableFrom ? relativeTime(allocation.usableFrom) : "",
+          context.canWrite && (allocation.reservedFor || allocation.state === "resting")
+            ? button("Release", allocation.address, () => release(allocation, context))
             : ""]),
-        "No address is in use."));
+        "No addresses in use."));
     },
   };
 }

@@ -1,15 +1,15 @@
-// Requests to the manager that served this page. The session's cookie goes along by itself; no script can read it.
+// REST client for the manager that served this page. The browser sends the session cookie; scripts cannot read it.
 
-/** A refusal, as RFC 9457 has it. */
-export class Refusal extends Error {
+/** A failed request, built from an RFC 9457 problem document. */
+export class ApiError extends Error {
   constructor(status, problem) {
-    super(problem.detail || `the manager answered ${status}`);
+    super(problem.detail || `the manager returned HTTP ${status}`);
     this.status = status;
   }
 }
 
 const TIMEOUT_MILLIS = 20_000;
-const MAX_PARTS = 20;
+const MAX_PAGES = 20;
 
 async function send(method, path, headers, body) {
   const request = { method, headers: { "Fabric-Page": "1", ...headers }, signal: AbortSignal.timeout(TIMEOUT_MILLIS) };
@@ -17,55 +17,55 @@ async function send(method, path, headers, body) {
     request.headers["Content-Type"] = "application/json";
     request.body = JSON.stringify(body);
   }
-  let answer;
+  let response;
   try {
-    answer = await fetch(path, request);
+    response = await fetch(path, request);
   } catch {
-    throw new Refusal(0, { detail: "this manager does not answer; open the page of another one" });
+    throw new ApiError(0, { detail: "this manager is not responding; try the web UI of another manager" });
   }
-  if (answer.ok) {
-    return answer;
+  if (response.ok) {
+    return response;
   }
   let problem = {};
   try {
-    problem = await answer.json();
+    problem = await response.json();
   } catch {
-    // An answer that is no problem document is told by its status.
+    // The body is not a problem document, so report only the status code.
   }
-  throw new Refusal(answer.status, problem);
+  throw new ApiError(response.status, problem);
 }
 
 export const get = async (path) => (await send("GET", path, {})).json();
 
-export const text = async (path) => (await send("GET", path, {})).text();
+export const getText = async (path) => (await send("GET", path, {})).text();
 
-/** Sends a change, under an idempotency key of its own. */
-export async function change(method, path, body) {
-  const answer = await send(method, path, { "Idempotency-Key": crypto.randomUUID() }, body);
-  return answer.status === 204 ? null : answer.json();
+/** Sends a write request with a new idempotency key. */
+export async function mutate(method, path, body) {
+  const response = await send(method, path, { "Idempotency-Key": crypto.randomUUID() }, body);
+  return response.status === 204 ? null : response.json();
 }
 
 export const signIn = async (credential) =>
   (await send("POST", "/v1/session", { Authorization: `Bearer ${credential}` })).json();
 
-/** Signs in with the code of a link, or with the code and state from the identity provider. */
+/** Exchanges a sign-in link code, or the identity provider's code and state, for a session. */
 export const redeem = async (code, state) => (await send("POST", "/v1/sign-in", {}, { code, state })).json();
 
-export const blob = async (path) => (await send("GET", path, {})).blob();
+export const getBlob = async (path) => (await send("GET", path, {})).blob();
 
 export const signOut = () => send("DELETE", "/v1/session", {});
 
-/** Compares by name, with numbers in names as numbers. */
+/** Compares by name in natural order: "node-2" sorts before "node-10". */
 export const byName = (a, b) => a.name.localeCompare(b.name, undefined, { numeric: true });
 
-/** Fetches a list with all of its parts, up to a limit that the page can still show. */
+/** Fetches all pages of a list, up to MAX_PAGES. */
 export async function list(path) {
   const items = [];
   let next = "";
-  for (let part = 0; part < MAX_PARTS && next !== undefined && next !== null; part++) {
-    const answer = await get(path + (next === "" ? "" : `${path.includes("?") ? "&" : "?"}after=${encodeURIComponent(next)}`));
-    items.push(...answer.items);
-    next = answer.next;
+  for (let page = 0; page < MAX_PAGES && next !== undefined && next !== null; page++) {
+    const response = await get(path + (next === "" ? "" : `${path.includes("?") ? "&" : "?"}after=${encodeURIComponent(next)}`));
+    items.push(...response.items);
+    next = response.next;
   }
   return items;
 }

@@ -1,9 +1,9 @@
-// The page: who is signed in, which view is open, and when it is asked for again.
+// Application shell: session handling, routing and polling.
 import { get, redeem, signOut } from "./api.js";
-import { button, el, moment, tick } from "./dom.js";
-import { tell } from "./dialog.js";
-import { signin } from "./signin.js";
-import * as trouble from "./trouble.js";
+import { button, el, refreshRelativeTimes, relativeTime } from "./dom.js";
+import { notify } from "./dialog.js";
+import { renderSignIn } from "./signin.js";
+import * as issues from "./trouble.js";
 import * as overview from "./overview.js";
 import * as nodes from "./nodes.js";
 import * as devices from "./devices.js";
@@ -20,60 +20,60 @@ import * as metrics from "./metrics.js";
 
 const VIEWS = { overview, nodes, devices, mesh, routes, names, access, tokens, addresses, operators, settings, audit, metrics };
 
-/** The pause between two questions whether anything has changed. */
-const ASK_MILLIS = 3_000;
+/** Interval between polls of the cluster status. */
+const POLL_INTERVAL_MILLIS = 3_000;
 
-/** After this many questions a view is fetched again though nothing was decided: heartbeats decide nothing. */
-const HEARTBEATS_AFTER = 3;
+/** The view is reloaded after this many polls without a change, because heartbeats do not advance the revision. */
+const MAX_UNCHANGED_POLLS = 3;
 
 const main = document.getElementById("main");
 const nav = document.getElementById("views");
-const state = document.getElementById("state");
-const alarm = document.getElementById("alarm");
-const who = document.getElementById("who");
+const connectionStatus = document.getElementById("state");
+const alertBadge = document.getElementById("alarm");
+const userInfo = document.getElementById("who");
 
 let provider;
 let session = null;
-let open = null;
+let activeView = null;
 let timer;
 let busy = false;
-let known = "";
-let unchanged = 0;
-let lostAt = null;
+let lastFingerprint = "";
+let unchangedPolls = 0;
+let disconnectedAt = null;
 
-function signedIn(opened) {
-  session = opened;
-  who.replaceChildren(`${session.name} (${session.access})`, button("Sign out", "sign-out", leave));
+function onSignedIn(newSession) {
+  session = newSession;
+  userInfo.replaceChildren(`${session.name} (${session.access})`, button("Sign out", "sign-out", handleSignOut));
   nav.replaceChildren(...Object.entries(VIEWS).map(([name, view]) => el("a", { href: `#${name}` }, view.title)));
   nav.hidden = false;
-  go();
+  route();
 }
 
-function signedOut(why) {
+function onSignedOut(reason) {
   clearTimeout(timer);
   session = null;
-  open = null;
-  known = "";
+  activeView = null;
+  lastFingerprint = "";
   main.removeAttribute("aria-busy");
   nav.hidden = true;
-  who.replaceChildren();
-  state.textContent = "";
-  alarm.replaceChildren();
-  signin(main, why, provider, signedIn);
+  userInfo.replaceChildren();
+  connectionStatus.textContent = "";
+  alertBadge.replaceChildren();
+  renderSignIn(main, reason, provider, onSignedIn);
 }
 
-async function leave() {
+async function handleSignOut() {
   try {
     await signOut();
-    signedOut("");
-  } catch (refusal) {
-    tell(refusal.message, true);
+    onSignedOut("");
+  } catch (error) {
+    notify(error.message, true);
   }
 }
 
-function go() {
-  const [asked, query] = location.hash.slice(1).split("?");
-  const name = Object.hasOwn(VIEWS, asked) ? asked : "overview";
+function route() {
+  const [requested, query] = location.hash.slice(1).split("?");
+  const name = Object.hasOwn(VIEWS, requested) ? requested : "overview";
   for (const link of nav.children) {
     if (link.getAttribute("href") === `#${name}`) {
       link.setAttribute("aria-current", "page");
@@ -83,93 +83,93 @@ function go() {
   }
   const view = VIEWS[name];
   document.title = `${view.title} – WireGuard Fabric`;
-  const place = el("div", {});
-  const tools = el("div", { class: "tools" });
-  main.replaceChildren(el("div", { class: "title" }, el("h1", {}, view.title), tools), el("p", { class: "loading" }, "Loading…"), place);
+  const container = el("div", {});
+  const toolbar = el("div", { class: "tools" });
+  main.replaceChildren(el("div", { class: "title" }, el("h1", {}, view.title), toolbar), el("p", { class: "loading" }, "Loading…"), container);
   main.setAttribute("aria-busy", "true");
-  open = view.open(place, {
-    mayAct: session.access !== "viewer",
+  activeView = view.mount(container, {
+    canWrite: session.access !== "viewer",
     isAdmin: session.access === "admin",
-    find: new URLSearchParams(query).get("find") ?? "",
-    tools,
+    search: new URLSearchParams(query).get("find") ?? "",
+    toolbar,
     refresh: () => refresh(true),
   });
   refresh(true);
 }
 
-/** Looks at the cluster, and asks for the view that is open if something has changed. */
+/** Polls the cluster status and updates the active view if it has changed. */
 async function refresh(force) {
   clearTimeout(timer);
   if (session === null || (busy && !force)) {
     return;
   }
   busy = true;
-  const shown = open;
+  const view = activeView;
   try {
-    const now = await get("/v1/status");
-    const mark = JSON.stringify([now.revision, now.epoch, now.nodes, now.leader, now.managers]);
-    unchanged = mark === known ? unchanged + 1 : 0;
-    if (force || unchanged % HEARTBEATS_AFTER === 0) {
-      const isOpen = () => shown === open && session !== null;
-      await shown.update(now, isOpen);
-      if (isOpen()) {
+    const cluster = await get("/v1/status");
+    const fingerprint = JSON.stringify([cluster.revision, cluster.epoch, cluster.nodes, cluster.leader, cluster.managers]);
+    unchangedPolls = fingerprint === lastFingerprint ? unchangedPolls + 1 : 0;
+    if (force || unchangedPolls % MAX_UNCHANGED_POLLS === 0) {
+      const isActive = () => view === activeView && session !== null;
+      await view.update(cluster, isActive);
+      if (isActive()) {
         main.removeAttribute("aria-busy");
       }
     }
-    if (mark !== known) {
-      await trouble.announce(alarm, now);
+    if (fingerprint !== lastFingerprint) {
+      await issues.renderBadge(alertBadge, cluster);
     }
-    known = mark;
-    lostAt = null;
-    state.replaceChildren(now.stale ? "No majority confirms this: it may be out of date" : `Live · revision ${now.revision}`);
-  } catch (refusal) {
-    if (refusal.status === 401) {
-      signedOut(`You are signed out: ${refusal.message.split(";")[0]}.`);
+    lastFingerprint = fingerprint;
+    disconnectedAt = null;
+    connectionStatus.replaceChildren(cluster.stale ? "No quorum: data may be stale" : `Live · revision ${cluster.revision}`);
+  } catch (error) {
+    if (error.status === 401) {
+      onSignedOut(`You have been signed out: ${error.message.split(";")[0]}.`);
     } else {
-      lostAt ??= new Date().toISOString();
-      state.replaceChildren(el("strong", { class: "offline" }, "Not live, lost ", moment(lostAt), `: ${refusal.message}`));
+      disconnectedAt ??= new Date().toISOString();
+      connectionStatus.replaceChildren(el("strong", { class: "offline" }, "Connection lost ", relativeTime(disconnectedAt), `: ${error.message}`));
     }
   } finally {
     busy = false;
     clearTimeout(timer);
-    // Nobody looks at a tab that is hidden.
+    // Do not poll while the tab is hidden.
     if (session !== null && !document.hidden) {
-      timer = setTimeout(() => refresh(false), ASK_MILLIS);
+      timer = setTimeout(() => refresh(false), POLL_INTERVAL_MILLIS);
     }
   }
 }
 
 addEventListener("hashchange", () => {
   if (session !== null && location.hash !== "#main") {
-    go();
+    route();
     main.focus();
   }
 });
 document.addEventListener("visibilitychange", () => document.hidden || refresh(true));
-setInterval(tick, 1_000);
+setInterval(refreshRelativeTimes, 1_000);
 
-async function begin() {
-  // A link has its secret behind the "#"; the identity provider answers behind the "?".
-  const given = new URLSearchParams(location.search === "" ? location.hash.slice(1) : location.search);
-  if (["join", "code", "error"].some((name) => given.has(name))) {
+async function init() {
+  // Sign-in and join links carry their secret in the fragment; the identity provider uses the query string.
+  const params = new URLSearchParams(location.search === "" ? location.hash.slice(1) : location.search);
+  if (["join", "code", "error"].some((name) => params.has(name))) {
     history.replaceState(null, "", location.pathname);
   }
-  if (given.has("join")) {
-    devices.join(main, given.get("join"));
+  if (params.has("join")) {
+    devices.mountJoinPage(main, params.get("join"));
     return;
   }
   try {
-    const offer = await get("/v1/sign-in");
-    provider = offer.provider;
-    const opened = given.has("code") ? await redeem(given.get("code"), given.get("state") ?? undefined) : offer.session;
-    if (opened) {
-      signedIn(opened);
+    const signInOptions = await get("/v1/sign-in");
+    provider = signInOptions.provider;
+    const newSession = params.has("code") ? await redeem(params.get("code"), params.get("state") ?? undefined) : signInOptions.session;
+    if (newSession) {
+      onSignedIn(newSession);
     } else {
-      signedOut(given.has("error") ? "The identity provider did not sign you in." : "");
+      onSignedOut(params.has("error") ? "Sign-in with the identity provider failed." : "");
     }
-  } catch (refusal) {
-    signedOut(refusal.message);
+  } catch (error) {
+    onSignedOut(error.message);
   }
 }
 
-await begin();
+await init();

@@ -1,64 +1,64 @@
-// Adds and lists nodes without an agent. The holder of a token adds his own device here too, without signing in.
-import { byName, change, list } from "./api.js";
-import { attempt } from "./dialog.js";
-import { button, bytes, checkbox, download, el, field, form, input, items, moment, mono, qr, show, status, table } from "./dom.js";
-import { actions } from "./nodes.js";
+// Devices view: WireGuard clients without an agent. Token holders can also add their own device without signing in.
+import { byName, list, mutate } from "./api.js";
+import { runAction } from "./dialog.js";
+import { button, checkbox, download, el, field, form, formatBytes, input, mono, qrCode, relativeTime, render, splitList, status, table } from "./dom.js";
+import { actionButtons } from "./nodes.js";
 
 export const title = "Devices";
 
-/** Saves the file under a new name each time: WireGuard refuses "phone (1).conf", which a browser would make. */
-const save = (added) => download(added.fileName.replace(".", `-${crypto.randomUUID().slice(0, 3)}.`), added.file);
+/** Downloads the file under a unique name, because WireGuard rejects the browser's "phone (1).conf" for a duplicate. */
+const downloadConfig = (created) => download(created.fileName.replace(".", `-${crypto.randomUUID().slice(0, 3)}.`), created.file);
 
-/** Shows the file, which can be read this one time only. */
-function reveal(place, added) {
-  show(place,
-    el("p", {}, `Scan the code with the WireGuard app of ${added.config.name}, or download the file and import it there. `,
-      "It has the only copy of the private key.", added.pending ? " It works once an operator has approved the device." : ""),
-    qr(added.qr, `The file of ${added.config.name}`) ?? el("p", {}, "This file is too long for a QR code."),
-    button("Download", "download", () => save(added), "main"), " ",
-    button("Done", "done", () => place.replaceChildren()));
-  place.querySelector("button").focus();
+/** Displays a new device's configuration. It cannot be retrieved again. */
+function showConfig(container, created) {
+  render(container,
+    el("p", {}, `Scan the QR code with the WireGuard app on ${created.config.name}, or download and import the configuration file. `,
+      "It contains the only copy of the private key.", created.pending ? " The device can connect once an operator approves it." : ""),
+    qrCode(created.qr, `Configuration for ${created.config.name}`) ?? el("p", {}, "This configuration is too large for a QR code."),
+    button("Download", "download", () => downloadConfig(created), "main"), " ",
+    button("Done", "done", () => container.replaceChildren()));
+  container.querySelector("button").focus();
 }
 
-/** @param send gets the device that is asked for, and all answers of the form */
-function creation(fields, send) {
+/** Creates the form for adding a device. send is called with the requested device and all form values. */
+function addDeviceForm(fields, send) {
   const result = el("div", { "aria-live": "polite" });
-  const all = [field("Name", input("name", { required: true, maxlength: "63", placeholder: "phone-1" })), ...fields, checkbox("exit", "All its traffic")];
-  return el("section", { class: "card" }, form("Add device", all, async (wish) => {
-    const added = await attempt(() => send({ name: wish.name.trim(), exit: wish.exit === "on" }, wish), "The device is added");
-    if (added) {
-      reveal(result, added);
+  const allFields = [field("Name", input("name", { required: true, maxlength: "63", placeholder: "phone-1" })), ...fields, checkbox("exit", "Route all traffic through the tunnel")];
+  return el("section", { class: "card" }, form("Add device", allFields, async (values) => {
+    const created = await runAction(() => send({ name: values.name.trim(), exit: values.exit === "on" }, values), "Device added");
+    if (created) {
+      showConfig(result, created);
     }
   }), result);
 }
 
-/** Shows the page that the link of a token leads to. */
-export function join(place, token) {
-  place.replaceChildren(el("h1", {}, "Add your device"), creation([], (device) => change("POST", "/v1/devices/join", { token, device })));
+/** Renders the self-service page that a device join link opens. */
+export function mountJoinPage(container, token) {
+  container.replaceChildren(el("h1", {}, "Add your device"), addDeviceForm([], (device) => mutate("POST", "/v1/devices/join", { token, device })));
 }
 
-export function open(place, context) {
+export function mount(container, context) {
   const rows = el("div", {});
-  if (context.mayAct) {
+  if (context.canWrite) {
     const fields = [
-      field("Tags, by commas", el("input", { id: "tags", name: "tags" })),
-      field("Expires after days (empty: never)", el("input", { id: "days", name: "days", type: "number", min: "1" }))];
-    place.append(creation(fields, (device, wish) => change("POST", "/v1/devices", {
+      field("Tags (comma-separated)", el("input", { id: "tags", name: "tags" })),
+      field("Expiry in days (default: never)", el("input", { id: "days", name: "days", type: "number", min: "1" }))];
+    container.append(addDeviceForm(fields, (device, values) => mutate("POST", "/v1/devices", {
       ...device,
-      tags: items(wish.tags),
-      ttlSeconds: wish.days ? Number(wish.days) * 86_400 : undefined,
+      tags: splitList(values.tags),
+      ttlSeconds: values.days ? Number(values.days) * 86_400 : undefined,
     }).finally(context.refresh)), el("h2", {}, "Devices"));
   }
-  place.append(rows);
+  container.append(rows);
   return {
     async update() {
       const devices = (await list("/v1/nodes")).filter((node) => node.device).sort(byName);
-      show(rows, table(`${devices.length} devices`,
+      render(rows, table(`${devices.length} devices`,
         ["Name", "Status", "Address", "Gateway", "Handshake", "Transfer", "Expires", "Actions"],
         devices.map((node) => [
-          node.name, status(node.status), mono(node.addresses[0]), node.device.gateway ?? "–", moment(node.lastSeen),
-          `↓ ${bytes(node.device.receivedBytes)} ↑ ${bytes(node.device.sentBytes)}`, moment(node.device.expires), actions(node, context),
-        ]), "There is no device yet."));
+          node.name, status(node.status), mono(node.addresses[0]), node.device.gateway ?? "–", relativeTime(node.lastSeen),
+          `↓ ${formatBytes(node.device.receivedBytes)} ↑ ${formatBytes(node.device.sentBytes)}`, relativeTime(node.device.expires), actionButtons(node, context),
+        ]), "No devices."));
     },
   };
 }

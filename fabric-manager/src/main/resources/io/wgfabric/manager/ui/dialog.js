@@ -1,33 +1,33 @@
-// Asks before something is changed, and shows messages about the result.
+// Confirmation dialogs and toast notifications.
 import { el } from "./dom.js";
 
 const MESSAGE_MILLIS = 8_000;
-let fading;
+let dismissTimer;
 
-export function tell(text, wrong = false) {
-  const place = document.getElementById("messages");
-  place.className = wrong ? "wrong" : "";
-  place.textContent = text;
-  clearTimeout(fading);
-  fading = setTimeout(() => place.replaceChildren(), MESSAGE_MILLIS);
+export function notify(text, isError = false) {
+  const container = document.getElementById("messages");
+  container.className = isError ? "wrong" : "";
+  container.textContent = text;
+  clearTimeout(dismissTimer);
+  dismissTimer = setTimeout(() => container.replaceChildren(), MESSAGE_MILLIS);
 }
 
 /**
- * Asks before something is done.
- * @param inputs elements of the form, each with the name that its answer has in the result
- * @returns the answers, or null if it shall not be done
+ * Opens a modal confirmation dialog.
+ * @param inputs form controls; their names are the keys of the result
+ * @returns the form values, or null if the user cancels
  */
-export function ask(title, text, action, inputs = [], danger = false) {
+export function confirmDialog(title, text, confirmLabel, inputs = [], danger = false) {
   const dialog = document.getElementById("dialog");
   const form = el("form", { method: "dialog" },
     ...inputs,
     el("div", { class: "row" },
       el("button", { type: "button", on: () => dialog.close("") }, "Cancel"),
-      el("button", { type: "submit", class: danger ? "danger" : "main" }, action)));
+      el("button", { type: "submit", class: danger ? "danger" : "main" }, confirmLabel)));
   dialog.replaceChildren(el("h2", { id: "dialog-title" }, title), el("p", {}, text), form);
   dialog.returnValue = "";
   return new Promise((resolve) => {
-    // The form is sent nowhere: the page's policy forbids that, so what was put in is taken from it here.
+    // The Content Security Policy forbids native form submission, so the values are read from the form here.
     form.addEventListener("submit", (event) => {
       event.preventDefault();
       dialog.close("done");
@@ -38,25 +38,25 @@ export function ask(title, text, action, inputs = [], danger = false) {
   });
 }
 
-/** Shows a result until it is closed; then nothing of it stays in the page. */
-export function present(title, fill) {
+/** Shows content in a modal dialog, and removes it from the DOM when the dialog closes. */
+export function showDialog(title, renderContent) {
   const dialog = document.getElementById("dialog");
-  const place = el("div", {});
-  dialog.replaceChildren(el("h2", { id: "dialog-title" }, title), place);
-  dialog.addEventListener("close", () => place.replaceChildren(), { once: true });
+  const container = el("div", {});
+  dialog.replaceChildren(el("h2", { id: "dialog-title" }, title), container);
+  dialog.addEventListener("close", () => container.replaceChildren(), { once: true });
   dialog.showModal();
-  fill(place, () => dialog.close());
+  renderContent(container, () => dialog.close());
 }
 
-/** Runs an action, and shows a message about how it went. */
-export async function attempt(action, done) {
+/** Runs an action and notifies the user of the outcome. Returns undefined if it fails. */
+export async function runAction(action, successMessage) {
   document.body.classList.add("busy");
   try {
     const result = await action();
-    tell(done);
+    notify(successMessage);
     return result;
-  } catch (refusal) {
-    tell(refusal.message, true);
+  } catch (error) {
+    notify(error.message, true);
     return undefined;
   } finally {
     document.body.classList.remove("busy");

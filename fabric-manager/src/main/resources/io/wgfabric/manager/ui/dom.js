@@ -1,15 +1,15 @@
-// Makes elements. What comes from outside becomes text and attributes, never markup.
+// DOM helpers. External data is inserted as text or attribute values, never as markup.
 
-/** @param attributes "on" is a click, "data-…" and others are attributes; false and null leave one out */
+/** Creates an HTML element. The attribute "on" is a click handler; attributes that are false or null are omitted. */
 export function el(name, attributes = {}, ...children) {
-  return fill(document.createElement(name), attributes, children);
+  return populate(document.createElement(name), attributes, children);
 }
 
 export function svg(name, attributes = {}, ...children) {
-  return fill(document.createElementNS("http://www.w3.org/2000/svg", name), attributes, children);
+  return populate(document.createElementNS("http://www.w3.org/2000/svg", name), attributes, children);
 }
 
-function fill(element, attributes, children) {
+function populate(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
     if (name === "on") {
       element.addEventListener("click", value);
@@ -23,70 +23,73 @@ function fill(element, attributes, children) {
   return element;
 }
 
-/** Shows other content in a place, and leaves the focus where it was, or near it if that is gone. */
-export function show(place, ...children) {
-  const key = place.contains(document.activeElement) ? document.activeElement.dataset.key : undefined;
-  place.replaceChildren(...children.filter((child) => child !== null));
+/** Replaces a container's content and restores the focus, to a nearby element if the focused one is gone. */
+export function render(container, ...children) {
+  const key = container.contains(document.activeElement) ? document.activeElement.dataset.key : undefined;
+  container.replaceChildren(...children.filter((child) => child !== null));
   if (key !== undefined) {
-    const same = [...place.querySelectorAll("[data-key]")].find((element) => element.dataset.key === key);
-    (same ?? place.querySelector("[tabindex]"))?.focus();
+    const match = [...container.querySelectorAll("[data-key]")].find((element) => element.dataset.key === key);
+    (match ?? container.querySelector("[tabindex]"))?.focus();
   }
 }
 
-/** A table with more columns needs a wide screen; on others each row becomes a card. */
-const FEW_COLUMNS = 5;
+/** A table with more columns than this is displayed as one card per row on narrow screens. */
+const MAX_COMPACT_COLUMNS = 5;
 
-/** @param columns their heads @param rows arrays of cells: texts, elements or null; the first names the row */
-export function table(caption, columns, rows, empty) {
+/** Creates a table. Each row is an array of strings, elements or nulls; its first cell is the row header. */
+export function table(caption, columns, rows, emptyText) {
   if (rows.length === 0) {
-    return el("p", { class: "card soft" }, empty);
+    return el("p", { class: "card soft" }, emptyText);
   }
   const body = rows.map((cells) =>
-    el("tr", {}, ...cells.map((cell, place) =>
-      place === 0
+    el("tr", {}, ...cells.map((cell, index) =>
+      index === 0
         ? el("th", { scope: "row" }, cell)
-        : el("td", columns[place] === "Actions" ? { class: "actions" } : { "data-label": columns[place] }, cell ?? ""))));
-  return el("div", { class: columns.length > FEW_COLUMNS ? "scroll wide" : "scroll", tabindex: "0", role: "region", "aria-label": caption },
+        : el("td", columns[index] === "Actions" ? { class: "actions" } : { "data-label": columns[index] }, cell ?? ""))));
+  return el("div", { class: columns.length > MAX_COMPACT_COLUMNS ? "scroll wide" : "scroll", tabindex: "0", role: "region", "aria-label": caption },
     el("table", {},
       el("caption", {}, caption),
       el("thead", {}, el("tr", {}, ...columns.map((column) => el("th", { scope: "col" }, column)))),
       el("tbody", {}, ...body)));
 }
 
-export function facts(pairs) {
+export function summaryCards(entries) {
   return el("dl", { class: "facts" },
-    ...pairs.map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, value))));
+    ...entries.map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, value))));
 }
 
-export const status = (word) => el("span", { class: `status ${word}` }, word.replaceAll("-", " "));
+/** Display text for states whose API value or CSS class differs from the term shown to users. */
+const STATE_LABELS = { resting: "cool-down", offered: "advertised" };
+
+export const status = (state) => el("span", { class: `status ${state}` }, STATE_LABELS[state] ?? state.replaceAll("-", " "));
 
 export const mono = (text) => el("span", { class: "mono" }, text);
 
-export function button(label, key, action, kind = "") {
-  return el("button", { type: "button", class: kind, "data-key": key, on: action }, label);
+export function button(label, key, onClick, kind = "") {
+  return el("button", { type: "button", class: kind, "data-key": key, on: onClick }, label);
 }
 
-/** Makes a link to a view; "find" is what the view looks for at once. */
-export const link = (text, view, find) => el("a", { href: `#${view}${find ? `?${new URLSearchParams({ find })}` : ""}` }, text);
+/** Creates a link to a view, optionally with an initial search term. */
+export const link = (text, view, search) => el("a", { href: `#${view}${search ? `?${new URLSearchParams({ find: search })}` : ""}` }, text);
 
-export const select = (name, options, chosen) =>
-  el("select", { id: name, name }, ...options.map(([value, label]) => el("option", { value, selected: value === chosen }, label)));
+export const select = (name, options, selectedValue) =>
+  el("select", { id: name, name }, ...options.map(([value, label]) => el("option", { value, selected: value === selectedValue }, label)));
 
 export const input = (name, attributes = {}) => el("input", { id: name, name, autocapitalize: "none", ...attributes });
 
-/** Reads a text with commas between its items. */
-export const items = (text) => text.split(",").map((item) => item.trim()).filter((item) => item !== "");
+/** Parses a comma-separated list. */
+export const splitList = (text) => text.split(",").map((item) => item.trim()).filter((item) => item !== "");
 
-export const role = (row) => (row.role === "mgmt" ? "manager" : row.role);
+export const roleLabel = (row) => (row.role === "mgmt" ? "manager" : row.role);
 
-/** Makes a form whose answers go to a function; it is sent nowhere, which the page's policy forbids. */
-export function form(action, fields, submit) {
-  const made = el("form", {}, ...fields, el("button", { type: "submit", class: "main" }, action));
-  made.addEventListener("submit", (event) => {
+/** Creates a form that passes its values to onSubmit. The Content Security Policy forbids native submission. */
+export function form(submitLabel, fields, onSubmit) {
+  const element = el("form", {}, ...fields, el("button", { type: "submit", class: "main" }, submitLabel));
+  element.addEventListener("submit", (event) => {
     event.preventDefault();
-    submit(Object.fromEntries(new FormData(made)), made);
+    onSubmit(Object.fromEntries(new FormData(element)), element);
   });
-  return made;
+  return element;
 }
 
 export function download(name, content) {
@@ -95,7 +98,7 @@ export function download(name, content) {
   URL.revokeObjectURL(href);
 }
 
-/** Makes a field with its label. */
+/** Creates a labeled form field. */
 export function field(label, control) {
   return el("div", { class: "field" }, el("label", { for: control.id }, label), control);
 }
@@ -104,40 +107,40 @@ export function checkbox(name, label, checked = false) {
   return el("div", { class: "check" }, el("input", { type: "checkbox", id: name, name, checked }), el("label", { for: name }, label));
 }
 
-/** Shows a QR code that a manager has drawn; null if there is none. As a picture it can run no script. */
-export const qr = (drawing, what) =>
-  drawing ? el("p", {}, el("img", { class: "qr", alt: `${what} as a QR code`, src: `data:image/svg+xml,${encodeURIComponent(drawing)}` })) : null;
+/** Returns a manager-generated QR code as an image, which cannot run scripts, or null if there is none. */
+export const qrCode = (svgSource, description) =>
+  svgSource ? el("p", {}, el("img", { class: "qr", alt: `${description} as a QR code`, src: `data:image/svg+xml,${encodeURIComponent(svgSource)}` })) : null;
 
-function span(seconds) {
-  const size = Math.abs(seconds);
-  if (size < 90) return `${Math.round(size)} s`;
-  if (size < 5400) return `${Math.round(size / 60)} min`;
-  if (size < 172800) return `${Math.round(size / 3600)} h`;
-  return `${Math.round(size / 86400)} d`;
+function formatSeconds(seconds) {
+  const magnitude = Math.abs(seconds);
+  if (magnitude < 90) return `${Math.round(magnitude)} s`;
+  if (magnitude < 5400) return `${Math.round(magnitude / 60)} min`;
+  if (magnitude < 172800) return `${Math.round(magnitude / 3600)} h`;
+  return `${Math.round(magnitude / 86400)} d`;
 }
 
-function relative(at) {
-  const seconds = (Date.now() - new Date(at).getTime()) / 1000;
-  return seconds >= 0 ? `${span(seconds)} ago` : `in ${span(seconds)}`;
+function formatRelative(timestamp) {
+  const seconds = (Date.now() - new Date(timestamp).getTime()) / 1000;
+  return seconds >= 0 ? `${formatSeconds(seconds)} ago` : `in ${formatSeconds(seconds)}`;
 }
 
-/** Shows a moment by how far away it is; tick() keeps it true. */
-export function moment(at) {
-  return at ? el("time", { datetime: at, title: at }, relative(at)) : "–";
+/** Displays a timestamp relative to now; refreshRelativeTimes() keeps it current. */
+export function relativeTime(timestamp) {
+  return timestamp ? el("time", { datetime: timestamp, title: timestamp }, formatRelative(timestamp)) : "–";
 }
 
-export function tick() {
+export function refreshRelativeTimes() {
   for (const element of document.querySelectorAll("time")) {
-    const text = relative(element.getAttribute("datetime"));
+    const text = formatRelative(element.getAttribute("datetime"));
     if (element.textContent !== text) {
       element.textContent = text;
     }
   }
 }
 
-export const age = (seconds) => (seconds === undefined || seconds === null ? "–" : span(seconds));
+export const formatAge = (seconds) => (seconds === undefined || seconds === null ? "–" : formatSeconds(seconds));
 
-export function bytes(count) {
+export function formatBytes(count) {
   let value = count;
   for (const unit of ["B", "kB", "MB", "GB"]) {
     if (value < 1000) return `${Math.round(value)} ${unit}`;

@@ -1,147 +1,147 @@
-// Shows how nodes reach each other, pair by pair, as their heartbeats tell it. Only the pairs that are shown are asked
-// for: of a few nodes all pairs, of many those of the node that is chosen.
+// Mesh view: the connectivity of each node pair, as reported in heartbeats. It fetches all pairs of a small mesh, and
+// only the selected node's pairs of a large one.
 import { byName, get, list } from "./api.js";
-import { age, el, field, link, show, status, table } from "./dom.js";
+import { el, field, formatAge, link, render, status, table } from "./dom.js";
 import { matrix } from "./matrix.js";
-import { counts, expected, handshakeOf, isCentre, otherEnd, pairsOf, pairsWith, parse, pathOf, STATES } from "./pairs.js";
-import { NARROW, ring } from "./ring.js";
+import { allPairs, countByState, expectedTunnels, handshakeLabel, isHubOrManager, nodePairs, otherEnd, parseReport, pathLabel, STATES } from "./pairs.js";
+import { NARROW_WIDTH, ring } from "./ring.js";
 
 export const title = "Mesh";
 
-/** The number of names that have room around a ring; on a narrow screen fewer have. */
-const RING_FOR = 40;
-const RING_FOR_NARROW = 14;
-const MATRIX_FOR = 150;
-const WIDEST = 900;
+/** Maximum number of nodes whose labels fit around the ring. */
+const MAX_RING_NODES = 40;
+const MAX_RING_NODES_NARROW = 14;
+const MAX_MATRIX_NODES = 150;
+const MAX_WIDTH = 900;
 
-/** The most rows in a table of pairs. */
+/** Maximum number of rows in the pair table. */
 const MAX_ROWS = 150;
 
 const LEGEND = [
-  ["direct age0", "direct, handshake within a minute"], ["direct age1", "within two"], ["direct age2", "within three"],
-  ["relayed", "relayed by a hub"], ["down", "no session"], ["unknown", "not told yet"]];
+  ["direct age0", "direct, handshake within 1 min"], ["direct age1", "within 2 min"], ["direct age2", "within 3 min"],
+  ["relayed", "relayed via a hub"], ["down", "no session"], ["unknown", "not reported yet"]];
 
-const legend = () => el("ul", { class: "legend", "aria-label": "What the colours say" },
+const legend = () => el("ul", { class: "legend", "aria-label": "Legend" },
   ...LEGEND.map(([kind, text]) => el("li", {}, el("span", { class: `swatch ${kind}` }), text)));
 
-async function toldOf(nodes) {
-  const told = new Map();
+async function fetchAllReports(nodes) {
+  const reports = new Map();
   let next = "";
-  while (told.size < MATRIX_FOR && next !== undefined && next !== null) {
-    const part = await get(`/v1/mesh/pairs?limit=100${next === "" ? "" : `&after=${next}`}`);
-    part.items.forEach((item) => told.set(item.node, new Map(item.pairs.map(parse))));
-    next = part.next;
+  while (reports.size < MAX_MATRIX_NODES && next !== undefined && next !== null) {
+    const page = await get(`/v1/mesh/pairs?limit=100${next === "" ? "" : `&after=${next}`}`);
+    page.items.forEach((item) => reports.set(item.node, new Map(item.pairs.map(parseReport))));
+    next = page.next;
   }
-  return told;
+  return reports;
 }
 
-async function toldBy(node) {
+async function fetchNodeReports(node) {
   const rows = await list(`/v1/nodes/${encodeURIComponent(node.id)}/pairs`);
-  // Names are unique among nodes; a relay is named by its name here.
+  // This endpoint identifies a relay by its name, which is unique, rather than by its ID.
   return new Map([[node.id, new Map(rows.map((row) => [row.node, row.path === "relayed" ? { via: row.via } : { seconds: row.handshakeSeconds ?? null }]))]]);
 }
 
-/** Sorts the pairs so that the worst state comes first. */
-const worst = (a, b) => STATES.indexOf(b.state) - STATES.indexOf(a.state) || (b.newest ?? 0) - (a.newest ?? 0);
+/** Orders pairs by state, worst first. */
+const bySeverity = (a, b) => STATES.indexOf(b.state) - STATES.indexOf(a.state) || (b.newest ?? 0) - (a.newest ?? 0);
 
-function pairTable(caption, pairs, name) {
-  const shown = [...pairs].sort(worst).slice(0, MAX_ROWS);
-  const rest = pairs.length - shown.length;
-  return table(caption + (rest > 0 ? `; ${rest} more are left out, none of them worse` : ""), ["Pair", "Path", "Last handshake"],
-    shown.map((pair) => [`${pair.a.name} – ${pair.b.name}`, el("span", { class: `status ${pair.state}` }, pathOf(pair, name)), handshakeOf(pair)]),
-    "There is no pair: a pair is two nodes that both take part in the mesh.");
+function pairTable(caption, pairs, nameOf) {
+  const visible = [...pairs].sort(bySeverity).slice(0, MAX_ROWS);
+  const omitted = pairs.length - visible.length;
+  return table(caption + (omitted > 0 ? ` (${omitted} more not shown)` : ""), ["Pair", "Path", "Last handshake"],
+    visible.map((pair) => [`${pair.a.name} – ${pair.b.name}`, el("span", { class: `status ${pair.state}` }, pathLabel(pair, nameOf)), handshakeLabel(pair)]),
+    "No node pairs. The mesh needs at least two active nodes.");
 }
 
-/** @param pictureOnly whether the tables, and the list of nodes to choose from, are left out */
-export function open(place, { pictureOnly }) {
-  const about = el("p", { class: "soft" });
+/** Mounts the view. graphOnly omits the tables and the node selector. */
+export function mount(container, { graphOnly }) {
+  const description = el("p", { class: "soft" });
   const select = el("select", { id: "chosen" });
-  const picture = el("div", { class: "card picture" });
+  const graph = el("div", { class: "card picture" });
   const tables = el("div", {});
   let data = null;
-  let chosenId = "";
-  let options = "";
-  place.append(...(pictureOnly ? [picture] : [about, el("form", {}, field("Pairs of", select)), el("br"), picture, tables]));
-  select.addEventListener("change", () => choose(data.nodes.find((node) => node.id === select.value) ?? null));
-  new ResizeObserver(() => draw()).observe(picture);
+  let selectedId = "";
+  let optionsFingerprint = "";
+  container.append(...(graphOnly ? [graph] : [description, el("form", {}, field("Show pairs for", select)), el("br"), graph, tables]));
+  select.addEventListener("change", () => selectNode(data.nodes.find((node) => node.id === select.value) ?? null));
+  new ResizeObserver(() => draw()).observe(graph);
 
-  function choose(node) {
-    chosenId = node === null ? "" : node.id;
+  function selectNode(node) {
+    selectedId = node === null ? "" : node.id;
     draw(true);
-    if (data.nodes.length > MATRIX_FOR) {
-      ask().then(() => draw(true));
+    if (data.nodes.length > MAX_MATRIX_NODES) {
+      load().then(() => draw(true));
     }
   }
 
-  async function ask(known) {
-    const [policy, members] = await Promise.all([get("/v1/mesh"), known ?? list("/v1/nodes")]);
+  async function load(prefetchedNodes) {
+    const [settings, members] = await Promise.all([get("/v1/mesh"), prefetchedNodes ?? list("/v1/nodes")]);
     const nodes = members.filter((member) => !member.device);
-    nodes.sort((a, b) => isCentre(b) - isCentre(a) || byName(a, b));
-    const node = nodes.find((each) => each.id === chosenId);
-    const told = nodes.length <= MATRIX_FOR ? await toldOf(nodes) : node === undefined ? new Map() : await toldBy(node);
-    data = { policy, nodes, told };
+    nodes.sort((a, b) => isHubOrManager(b) - isHubOrManager(a) || byName(a, b));
+    const node = nodes.find((candidate) => candidate.id === selectedId);
+    const reports = nodes.length <= MAX_MATRIX_NODES ? await fetchAllReports(nodes) : node === undefined ? new Map() : await fetchNodeReports(node);
+    data = { settings, nodes, reports };
   }
 
   function fillSelect(nodes) {
-    const mark = JSON.stringify(nodes.map((node) => [node.id, node.name]));
-    if (mark !== options) {
-      options = mark;
-      select.replaceChildren(el("option", { value: "" }, "all nodes"), ...nodes.map((node) => el("option", { value: node.id }, node.name)));
+    const fingerprint = JSON.stringify(nodes.map((node) => [node.id, node.name]));
+    if (fingerprint !== optionsFingerprint) {
+      optionsFingerprint = fingerprint;
+      select.replaceChildren(el("option", { value: "" }, "All nodes"), ...nodes.map((node) => el("option", { value: node.id }, node.name)));
     }
-    select.value = chosenId;
+    select.value = selectedId;
   }
 
   let drawnWidth = 0;
 
   function draw(force = false) {
-    const width = Math.round(Math.min(WIDEST, picture.clientWidth - 34));
+    const width = Math.round(Math.min(MAX_WIDTH, graph.clientWidth - 34));
     if (data === null || width <= 0 || (!force && width === drawnWidth)) {
       return;
     }
     drawnWidth = width;
-    const { policy, nodes, told } = data;
-    const chosen = nodes.find((node) => node.id === chosenId) ?? null;
-    chosenId = chosen === null ? "" : chosen.id;
+    const { settings, nodes, reports } = data;
+    const selected = nodes.find((node) => node.id === selectedId) ?? null;
+    selectedId = selected === null ? "" : selected.id;
     fillSelect(nodes);
     const names = new Map(nodes.map((node) => [node.id, node.name]));
-    const name = (id) => names.get(id) ?? id;
-    const whole = nodes.length <= MATRIX_FOR;
-    const pairs = whole ? pairsOf(policy, nodes, told) : chosen === null ? [] : pairsWith(policy, chosen, nodes, told);
-    about.replaceChildren(`Topology: ${policy.topology}. Pre-shared keys: ${policy.presharedKeys ? "on" : "off"}. Hubs: ${[...policy.hubs].sort((a, b) => byName({ name: a }, { name: b })).join(", ") || "none"}.`);
-    const drawing = { nodes, pairs, chosen, choose, name, width };
-    if (nodes.length <= (width < NARROW ? RING_FOR_NARROW : RING_FOR)) {
-      show(picture, ring(drawing), legend(),
-        el("p", { class: "legend" }, "A filled dot is a manager, a ring around it a hub. Choose a node for its pairs; the arrow keys move."));
-    } else if (whole) {
-      show(picture, legend(), matrix(drawing));
+    const nameOf = (id) => names.get(id) ?? id;
+    const hasAllPairs = nodes.length <= MAX_MATRIX_NODES;
+    const pairs = hasAllPairs ? allPairs(settings, nodes, reports) : selected === null ? [] : nodePairs(settings, selected, nodes, reports);
+    description.replaceChildren(`Topology: ${settings.topology}. Pre-shared keys: ${settings.presharedKeys ? "on" : "off"}. Hubs: ${[...settings.hubs].sort((a, b) => byName({ name: a }, { name: b })).join(", ") || "none"}.`);
+    const props = { nodes, pairs, selected, selectNode, nameOf, width };
+    if (nodes.length <= (width < NARROW_WIDTH ? MAX_RING_NODES_NARROW : MAX_RING_NODES)) {
+      render(graph, ring(props), legend(),
+        el("p", { class: "legend" }, "Filled dots are managers; circled dots are hubs. Select a node to see its pairs. Use the arrow keys to navigate."));
+    } else if (hasAllPairs) {
+      render(graph, legend(), matrix(props));
     } else {
-      show(picture, el("p", {}, `${nodes.length} nodes are too many for one picture. `, link("Choose one", "mesh"), " to see its pairs."));
+      render(graph, el("p", {}, `Too many nodes to display (${nodes.length}). `, link("Select a node", "mesh"), " to see its pairs."));
     }
-    if (pictureOnly) {
+    if (graphOnly) {
       return;
     }
     const summary = nodes.map((node) => {
-      const own = whole ? counts(pairs.filter((pair) => pair.a === node || pair.b === node)) : null;
+      const counts = hasAllPairs ? countByState(pairs.filter((pair) => pair.a === node || pair.b === node)) : null;
       return [node.name, status(node.status),
-        ...(own === null ? [`${node.peers ?? 0} of ${expected(policy, node, nodes)}`] : [own.direct, own.relayed, own.down, own.unknown].map(String)),
-        age(node.traffic?.newestHandshakeSeconds), age(node.traffic?.oldestHandshakeSeconds)];
+        ...(counts === null ? [`${node.peers ?? 0} of ${expectedTunnels(settings, node, nodes)}`] : [counts.direct, counts.relayed, counts.down, counts.unknown].map(String)),
+        formatAge(node.traffic?.newestHandshakeSeconds), formatAge(node.traffic?.oldestHandshakeSeconds)];
     });
-    const few = pairs.length <= MAX_ROWS && whole;
-    show(tables,
-      chosen === null && !few ? null : el("section", {}, el("h2", {}, chosen === null ? "Pairs" : `Pairs of ${chosen.name}`),
-        pairTable(chosen === null ? "All pairs, what is amiss first" : "What is amiss first",
-          (chosen === null ? pairs : pairs.filter((pair) => pair.a === chosen || pair.b === chosen))
-            .map((pair) => (chosen !== null && pair.b === chosen ? { ...pair, a: chosen, b: otherEnd(pair, chosen) } : pair)), name)),
+    const fitsInTable = pairs.length <= MAX_ROWS && hasAllPairs;
+    render(tables,
+      selected === null && !fitsInTable ? null : el("section", {}, el("h2", {}, selected === null ? "Node pairs" : `Pairs for ${selected.name}`),
+        pairTable(selected === null ? "All pairs, least healthy first" : "Least healthy first",
+          (selected === null ? pairs : pairs.filter((pair) => pair.a === selected || pair.b === selected))
+            .map((pair) => (selected !== null && pair.b === selected ? { ...pair, a: selected, b: otherEnd(pair, selected) } : pair)), nameOf)),
       el("h2", {}, "Nodes"),
-      table("How many pairs each node has, by how they are reached",
-        ["Name", "Status", ...(whole ? ["Direct", "Relayed", "No session", "Not told"] : ["Reached"]), "Newest handshake", "Oldest handshake"],
-        summary, "No node has joined yet."));
+      table("Pairs per node, by path",
+        ["Name", "Status", ...(hasAllPairs ? ["Direct", "Relayed", "No session", "Unknown"] : ["Connected"]), "Newest handshake", "Oldest handshake"],
+        summary, "No nodes yet."));
   }
 
-  async function drawAnew(known) {
-    await ask(known);
+  async function reload(prefetchedNodes) {
+    await load(prefetchedNodes);
     draw(true);
   }
 
-  return { update: () => drawAnew(), draw: drawAnew };
+  return { update: () => reload(), draw: reload };
 }

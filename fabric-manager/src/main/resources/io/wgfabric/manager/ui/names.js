@@ -1,41 +1,41 @@
-// The names by which nodes find each other.
-import { byName, change, get } from "./api.js";
-import { ask, attempt } from "./dialog.js";
-import { button, el, field, form, input, mono, show, table } from "./dom.js";
+// DNS view: records and upstream servers.
+import { byName, get, mutate } from "./api.js";
+import { confirmDialog, runAction } from "./dialog.js";
+import { button, el, field, form, input, mono, render, table } from "./dom.js";
 
-export const title = "Names";
+export const title = "DNS";
 
-async function remove(name, context) {
-  if (await ask(`Remove ${name}?`, "No node finds this name any more.", "Remove", [], true)) {
-    await attempt(() => change("DELETE", `/v1/dns/records/${encodeURIComponent(name)}`), `${name} is removed`);
+async function removeRecord(name, context) {
+  if (await confirmDialog(`Remove ${name}?`, "Nodes will no longer resolve this name.", "Remove", [], true)) {
+    await runAction(() => mutate("DELETE", `/v1/dns/records/${encodeURIComponent(name)}`), `${name} removed`);
     context.refresh();
   }
 }
 
-function creation(context) {
+function addRecordForm(context) {
   const fields = [
     field("Name", input("name", { required: true, placeholder: "db" })),
-    field("Address, or the name of a node", input("target", { required: true, class: "mono" }))];
-  return el("section", { class: "card" }, form("Add name", fields, async (wish, filled) => {
-    if (await attempt(() => change("POST", "/v1/dns/records", wish), `${wish.name} is added`)) {
-      filled.reset();
+    field("Target (IP address or node name)", input("target", { required: true, class: "mono" }))];
+  return el("section", { class: "card" }, form("Add record", fields, async (values, formElement) => {
+    if (await runAction(() => mutate("POST", "/v1/dns/records", values), `${values.name} added`)) {
+      formElement.reset();
       context.refresh();
     }
   }));
 }
 
-export function open(place, context) {
+export function mount(container, context) {
   const rows = el("div", {});
-  place.append(...(context.mayAct ? [creation(context), el("br")] : []), rows);
+  container.append(...(context.canWrite ? [addRecordForm(context), el("br")] : []), rows);
   return {
     async update() {
       const dns = await get("/v1/dns");
       const names = dns.names.sort((a, b) => a.node - b.node || byName(a, b));
-      show(rows, table(`Names in ${dns.domain}, those that were added first`, ["Name", "Type", "Target", "Actions"], [
-        ...dns.upstreams.map((rule) => [rule.domain, "name servers", mono(rule.servers.join(", ")), ""]),
+      render(rows, table(`DNS records in ${dns.domain}, custom records first`, ["Name", "Type", "Target", "Actions"], [
+        ...dns.upstreams.map((rule) => [rule.domain, "upstream", mono(rule.servers.join(", ")), ""]),
         ...names.map((row) => [row.name, row.type, mono(row.target),
-          context.mayAct && !row.node ? button("Remove", `${row.name} ${row.target}`, () => remove(row.name, context), "danger") : ""]),
-      ], "There is no name yet."));
+          context.canWrite && !row.node ? button("Remove", `${row.name} ${row.target}`, () => removeRecord(row.name, context), "danger") : ""]),
+      ], "No DNS records."));
     },
   };
 }

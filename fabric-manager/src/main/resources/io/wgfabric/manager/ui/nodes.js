@@ -1,58 +1,58 @@
-import { byName, change, list } from "./api.js";
-import { ask, attempt } from "./dialog.js";
-import { age, button, bytes, el, field, input, items, moment, role, show, status, table } from "./dom.js";
-import { addMachine } from "./tokens.js";
+import { byName, list, mutate } from "./api.js";
+import { confirmDialog, runAction } from "./dialog.js";
+import { button, el, field, formatAge, formatBytes, input, relativeTime, render, roleLabel, splitList, status, table } from "./dom.js";
+import { addNode } from "./tokens.js";
 
 export const title = "Nodes";
 
-const path = (node, rest = "") => `/v1/nodes/${encodeURIComponent(node.id)}${rest}`;
+const nodePath = (node, suffix = "") => `/v1/nodes/${encodeURIComponent(node.id)}${suffix}`;
 
 async function quarantine(node) {
-  const answer = await ask(`Quarantine ${node.name}?`, "It is taken off every other node’s interface within seconds.", "Quarantine",
+  const values = await confirmDialog(`Quarantine ${node.name}?`, "The node will be removed from every other node’s WireGuard configuration within seconds.", "Quarantine",
     [field("Reason", el("input", { id: "reason", name: "reason", required: true, maxlength: "200" })),
-      field("Ends by itself after minutes (empty: when it is released)",
+      field("Duration in minutes (default: until released)",
         el("input", { id: "minutes", name: "minutes", type: "number", min: "1" }))], true);
-  return answer && attempt(() => change("POST", path(node, "/quarantine"),
-    { reason: answer.reason, ...(answer.minutes ? { seconds: Number(answer.minutes) * 60 } : {}) }),
-  `${node.name} is quarantined`);
+  return values && runAction(() => mutate("POST", nodePath(node, "/quarantine"),
+    { reason: values.reason, ...(values.minutes ? { seconds: Number(values.minutes) * 60 } : {}) }),
+  `${node.name} quarantined`);
 }
 
-async function act(node, word, text, done, danger, method, rest) {
-  const answer = await ask(`${word} ${node.name}?`, text, word, [], danger);
-  return answer && attempt(() => change(method, path(node, rest)), `${node.name} ${done}`);
+async function confirmAction(node, verb, text, successText, danger, method, suffix) {
+  const confirmed = await confirmDialog(`${verb} ${node.name}?`, text, verb, [], danger);
+  return confirmed && runAction(() => mutate(method, nodePath(node, suffix)), `${node.name} ${successText}`);
 }
 
 async function edit(node) {
-  const answer = await ask(`Edit ${node.name}`, "Others find it by its name, and the access policy knows it by its name and tags.", "Save", [
+  const values = await confirmDialog(`Edit ${node.name}`, "The name is used in DNS. The access policy selects nodes by name and tags.", "Save", [
     field("Name", input("node-name", { value: node.name, required: true, maxlength: "63" })),
-    field("Tags, by commas", input("node-tags", { value: node.tags.join(", ") }))]);
-  return answer && attempt(async () => {
-    const [name, tags] = [answer["node-name"].trim(), items(answer["node-tags"])];
-    if (name !== node.name) await change("PUT", path(node, "/name"), { name });
-    if (tags.join() !== node.tags.join()) await change("PUT", path(node, "/tags"), { tags });
-  }, "It is saved");
+    field("Tags (comma-separated)", input("node-tags", { value: node.tags.join(", ") }))]);
+  return values && runAction(async () => {
+    const [name, tags] = [values["node-name"].trim(), splitList(values["node-tags"])];
+    if (name !== node.name) await mutate("PUT", nodePath(node, "/name"), { name });
+    if (tags.join() !== node.tags.join()) await mutate("PUT", nodePath(node, "/tags"), { tags });
+  }, "Changes saved");
 }
 
 const ACTIONS = {
-  Approve: (node) => act(node, "Approve", "It is let into the mesh.", "is approved", false, "POST", "/approve"),
-  Release: (node) => act(node, "Release", "It comes back into the mesh.", "is released", false, "POST", "/release"),
+  Approve: (node) => confirmAction(node, "Approve", "The node will be admitted to the mesh.", "approved", false, "POST", "/approve"),
+  Release: (node) => confirmAction(node, "Release", "The node will leave quarantine and rejoin the mesh.", "released", false, "POST", "/release"),
   Edit: edit,
-  Rotate: (node) => act(node, "Rotate", "It makes new keys; no packet is lost.", "rotates its keys", false, "POST", "/rotate"),
+  Rotate: (node) => confirmAction(node, "Rotate", "The node will generate new keys without dropping packets.", "is rotating its keys", false, "POST", "/rotate"),
   Quarantine: quarantine,
-  Remove: (node) => act(node, "Remove", "It is out for good, and the token that it joined with admits nobody any more.", "is removed", true, "DELETE", ""),
+  Remove: (node) => confirmAction(node, "Remove", "The node will be permanently removed, and the token it joined with can no longer be used.", "removed", true, "DELETE", ""),
 };
 
-function possible(node) {
+function availableActions(node) {
   if (node.status === "pending") return ["Approve", "Quarantine", "Remove"];
   if (node.status === "quarantined") return ["Release", "Remove"];
   return ["Edit", ...(node.device ? [] : ["Rotate"]), "Quarantine", "Remove"];
 }
 
-export function actions(node, context, labels = possible(node)) {
-  if (!context.mayAct || labels.length === 0) {
+export function actionButtons(node, context, labels = availableActions(node)) {
+  if (!context.canWrite || labels.length === 0) {
     return "";
   }
-  return el("span", { class: "buttons", role: "group", "aria-label": `Actions on ${node.name}` },
+  return el("span", { class: "buttons", role: "group", "aria-label": `Actions for ${node.name}` },
     ...labels.map((label) => button(label, `${node.id} ${label}`, async () => {
       await ACTIONS[label](node);
       context.refresh();
@@ -60,46 +60,46 @@ export function actions(node, context, labels = possible(node)) {
 }
 
 function row(node, context) {
-  const two = (first, second) => el("span", {}, first, second && el("small", {}, second));
+  const twoLines = (first, second) => el("span", {}, first, second && el("small", {}, second));
   const tunnel = node.backend === undefined || node.backend === "none"
     ? "–"
-    : el("span", { title: `${node.backend}; handshakes ${age(node.traffic?.newestHandshakeSeconds)} to ${age(node.traffic?.oldestHandshakeSeconds)} ago` },
-      two(`${node.peers} peers`, `↓\u00a0${bytes(node.traffic?.receivedBytes ?? 0)} ↑\u00a0${bytes(node.traffic?.sentBytes ?? 0)}`));
+    : el("span", { title: `${node.backend}; handshakes ${formatAge(node.traffic?.newestHandshakeSeconds)} to ${formatAge(node.traffic?.oldestHandshakeSeconds)} ago` },
+      twoLines(`${node.peers} peers`, `↓\u00a0${formatBytes(node.traffic?.receivedBytes ?? 0)} ↑\u00a0${formatBytes(node.traffic?.sentBytes ?? 0)}`));
   return [
     el("span", { title: node.id }, node.name, el("span", { class: "tags" }, ...node.tags.map((tag) => el("span", {}, tag)))),
-    two(el("span", {}, status(node.status), " ", node.rotation && status("rotating")), node.status === "online" ? null : node.cause),
-    two(role(node) + (node.hub ? ", hub" : "") + (node.ephemeral ? ", ephemeral" : ""), node.version),
+    twoLines(el("span", {}, status(node.status), " ", node.rotation && status("rotating")), node.status === "online" ? null : node.cause),
+    twoLines(roleLabel(node) + (node.hub ? ", hub" : "") + (node.ephemeral ? ", ephemeral" : ""), node.version),
     el("span", { class: "mono lines" }, node.addresses.join("\n")),
-    moment(node.lastSeen),
+    relativeTime(node.lastSeen),
     tunnel,
-    actions(node, context),
+    actionButtons(node, context),
   ];
 }
 
-export function open(place, context) {
-  const filter = el("input", { id: "filter", type: "search", placeholder: "name, address, status, tag", size: "32", value: context.find });
+export function mount(container, context) {
+  const filter = el("input", { id: "filter", type: "search", placeholder: "name, address, status, tag", size: "32", value: context.search });
   const rows = el("div", {});
   let nodes = [];
-  let shown = "";
+  let lastFingerprint = "";
   const draw = (force) => {
-    const wanted = filter.value.trim().toLowerCase();
-    const found = nodes.filter((node) =>
-      [node.name, node.status, role(node), node.id, ...node.addresses, ...node.tags].some((text) => text.toLowerCase().includes(wanted)));
-    const mark = JSON.stringify(found);
-    if (force || mark !== shown) {
-      shown = mark;
-      show(rows, table(`${found.length} of ${nodes.length} nodes`,
+    const query = filter.value.trim().toLowerCase();
+    const matches = nodes.filter((node) =>
+      [node.name, node.status, roleLabel(node), node.id, ...node.addresses, ...node.tags].some((text) => text.toLowerCase().includes(query)));
+    const fingerprint = JSON.stringify(matches);
+    if (force || fingerprint !== lastFingerprint) {
+      lastFingerprint = fingerprint;
+      render(rows, table(`${matches.length} of ${nodes.length} nodes`,
         ["Name", "Status", "Role", "Addresses", "Last seen", "Tunnel", "Actions"],
-        found.map((node) => row(node, context)),
-        nodes.length === 0 ? "No node has joined yet: create a token." : "No node fits."));
+        matches.map((node) => row(node, context)),
+        nodes.length === 0 ? "No nodes yet. Create a join token to add one." : "No nodes match your search."));
     }
   };
-  if (context.mayAct) {
-    context.tools.append(button("Add a machine", "machine", () => addMachine(context), "main"));
+  if (context.canWrite) {
+    context.toolbar.append(button("Add node", "machine", () => addNode(context), "main"));
   }
   filter.addEventListener("input", () => draw(false));
-  place.append(el("form", { role: "search" }, field("Find", filter)), el("br"), rows);
-  place.firstChild.addEventListener("submit", (event) => event.preventDefault());
+  container.append(el("form", { role: "search" }, field("Search", filter)), el("br"), rows);
+  container.firstChild.addEventListener("submit", (event) => event.preventDefault());
   return {
     async update() {
       nodes = (await list("/v1/nodes")).sort(byName);

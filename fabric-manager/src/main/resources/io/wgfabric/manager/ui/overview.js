@@ -1,37 +1,37 @@
 import { byName, list } from "./api.js";
-import { button, el, facts, mono, show, status, table } from "./dom.js";
+import { button, el, mono, render, status, summaryCards, table } from "./dom.js";
 import * as mesh from "./mesh.js";
-import { addMachine } from "./tokens.js";
-import * as trouble from "./trouble.js";
+import { addNode } from "./tokens.js";
+import * as issues from "./trouble.js";
 
 export const title = "Overview";
 
-export function open(place, context) {
-  const wrong = el("div", {});
-  const picture = el("div", {});
-  const side = el("div", {});
-  place.append(wrong, el("div", { class: "overview" }, picture, side));
-  const drawing = mesh.open(picture, { pictureOnly: true });
-  if (context.mayAct) {
-    context.tools.append(
-      button("Add a machine", "machine", () => addMachine(context), "main"),
-      button("Add a device", "device", () => location.assign("#devices")));
+export function mount(container, context) {
+  const issuesPanel = el("div", {});
+  const graphPanel = el("div", {});
+  const sidePanel = el("div", {});
+  container.append(issuesPanel, el("div", { class: "overview" }, graphPanel, sidePanel));
+  const graph = mesh.mount(graphPanel, { graphOnly: true });
+  if (context.canWrite) {
+    context.toolbar.append(
+      button("Add node", "machine", () => addNode(context), "main"),
+      button("Add device", "device", () => location.assign("#devices")));
   }
   return {
-    async update(now) {
+    async update(cluster) {
       const nodes = await list("/v1/nodes");
-      const machines = nodes.filter((node) => !node.device);
-      show(wrong, trouble.section(now, nodes, context));
-      show(side,
-        facts([
-          ["Machines online", `${machines.filter((node) => node.status === "online").length} of ${machines.length}`],
-          ["Devices", String(nodes.length - machines.length)],
+      const agentNodes = nodes.filter((node) => !node.device);
+      render(issuesPanel, issues.panel(cluster, nodes, context));
+      render(sidePanel,
+        summaryCards([
+          ["Nodes online", `${agentNodes.filter((node) => node.status === "online").length} of ${agentNodes.length}`],
+          ["Devices", String(nodes.length - agentNodes.length)],
         ]),
         table("Managers", ["Name", "Role", "Address"],
-          [...now.managers].sort(byName).map((manager) => [manager.name, status(manager.role), mono(manager.api)]),
-          "There are no managers."),
-        now.managers.length < 3 ? el("p", { class: "card soft" }, "With three managers any one of them may fail.") : null);
-      await drawing.draw(nodes);
+          [...cluster.managers].sort(byName).map((manager) => [manager.name, status(manager.role), mono(manager.api)]),
+          "No managers."),
+        cluster.managers.length < 3 ? el("p", { class: "card soft" }, "Run at least three managers to tolerate the failure of one.") : null);
+      await graph.draw(nodes);
     },
   };
 }

@@ -1,82 +1,82 @@
-// Puts together what the two ends of each pair say of it.
-import { age } from "./dom.js";
+// Derives the state of each node pair from the reports of its two ends.
+import { formatAge } from "./dom.js";
 
-/** WireGuard uses no session that is older (REJECT_AFTER_TIME). */
+/** Maximum age of a WireGuard session (REJECT_AFTER_TIME). */
 export const SESSION_SECONDS = 180;
 
 export const STATES = ["direct", "relayed", "down", "unknown"];
 
-const takesPart = (node) => !["pending", "quarantined", "removed"].includes(node.status) && node.backend !== "none";
+const isActive = (node) => !["pending", "quarantined", "removed"].includes(node.status) && node.backend !== "none";
 
-export const isCentre = (node) => node.hub || node.role === "mgmt";
+export const isHubOrManager = (node) => node.hub || node.role === "mgmt";
 
 const hasTunnel = (policy, a, b) =>
-  takesPart(a) && takesPart(b) && (policy.topology === "mesh" || isCentre(a) || isCentre(b));
+  isActive(a) && isActive(b) && (policy.topology === "mesh" || isHubOrManager(a) || isHubOrManager(b));
 
-/** Returns how many tunnels a node shall have. */
-export function expected(policy, node, nodes) {
+/** Returns the number of tunnels that a node should have. */
+export function expectedTunnels(policy, node, nodes) {
   return nodes.filter((other) => other !== node && hasTunnel(policy, node, other)).length;
 }
 
-/** Reads "NODE SECONDS", "NODE -" or "NODE via NODE". */
-export function parse(text) {
-  const [other, how, via] = text.split(" ");
-  return [other, how === "via" ? { via } : { seconds: how === "-" ? null : Number(how) }];
+/** Parses "NODE SECONDS", "NODE -" or "NODE via NODE". */
+export function parseReport(text) {
+  const [peerId, value, via] = text.split(" ");
+  return [peerId, value === "via" ? { via } : { seconds: value === "-" ? null : Number(value) }];
 }
 
-/** Returns the reports that count: those of nodes that are heard, or all if none is. */
-function counting(a, b, told) {
-  const both = [[a, told.get(a.id)?.get(b.id)], [b, told.get(b.id)?.get(a.id)]].filter(([, said]) => said !== undefined);
-  const heard = both.filter(([node]) => node.status !== "offline");
-  return heard.length > 0 ? heard : both;
+/** Returns the reports from the ends that are not offline, or all reports if there are none of those. */
+function effectiveReports(a, b, reports) {
+  const all = [[a, reports.get(a.id)?.get(b.id)], [b, reports.get(b.id)?.get(a.id)]].filter(([, report]) => report !== undefined);
+  const live = all.filter(([node]) => node.status !== "offline");
+  return live.length > 0 ? live : all;
 }
 
-function merge(a, b, told) {
-  const ends = counting(a, b, told);
-  const relays = [...new Set(ends.map(([, said]) => said.via).filter((via) => via !== undefined))];
-  const ages = ends.map(([, said]) => said.seconds).filter((seconds) => Number.isFinite(seconds));
+function merge(a, b, reports) {
+  const endReports = effectiveReports(a, b, reports);
+  const relays = [...new Set(endReports.map(([, report]) => report.via).filter((via) => via !== undefined))];
+  const ages = endReports.map(([, report]) => report.seconds).filter((seconds) => Number.isFinite(seconds));
   const newest = ages.length > 0 ? Math.min(...ages) : null;
-  const state = ends.length === 0 ? "unknown"
+  const state = endReports.length === 0 ? "unknown"
     : relays.length > 0 ? "relayed"
       : newest !== null && newest <= SESSION_SECONDS ? "direct" : "down";
-  const disagree = relays.length > 0 && ends.some(([, said]) => said.via === undefined);
+  const disagree = relays.length > 0 && endReports.some(([, report]) => report.via === undefined);
   return { a, b, state, relays, newest, disagree };
 }
 
 /**
- * Returns the pairs that shall be there.
- * @param told the reports, by the id of the node that made one, and then by that of the other end
+ * Returns every pair that should have a tunnel.
+ * @param reports pair reports, keyed by the reporting node's ID and then by its peer's ID
  */
-export function pairsOf(policy, nodes, told) {
-  return nodes.flatMap((a, place) => nodes.slice(place + 1)
+export function allPairs(policy, nodes, reports) {
+  return nodes.flatMap((a, index) => nodes.slice(index + 1)
     .filter((b) => hasTunnel(policy, a, b))
-    .map((b) => merge(a, b, told)));
+    .map((b) => merge(a, b, reports)));
 }
 
-/** Returns the pairs of one node alone. */
-export function pairsWith(policy, node, nodes, told) {
-  return nodes.filter((other) => other !== node && hasTunnel(policy, node, other)).map((other) => merge(node, other, told));
+/** Returns the pairs that include the given node. */
+export function nodePairs(policy, node, nodes, reports) {
+  return nodes.filter((other) => other !== node && hasTunnel(policy, node, other)).map((other) => merge(node, other, reports));
 }
 
 export const otherEnd = (pair, node) => (pair.a === node ? pair.b : pair.a);
 
-/** @param name a function from a node's id to its name */
-export function pathOf(pair, name) {
+/** Describes a pair's path. nameOf maps a node ID to its name. */
+export function pathLabel(pair, nameOf) {
   switch (pair.state) {
     case "direct": return "direct";
-    case "relayed": return `relayed by ${pair.relays.map(name).join(" and ")}${pair.disagree ? ", one end says direct" : ""}`;
+    case "relayed": return `relayed via ${pair.relays.map(nameOf).join(" and ")}${pair.disagree ? ", one end reports direct" : ""}`;
     case "down": return pair.newest === null ? "no handshake yet" : "no session";
-    default: return "nothing told yet";
+    default: return "not reported yet";
   }
 }
 
-export const handshakeOf = (pair) => (pair.newest === null ? "–" : `${age(pair.newest)} ago`);
+export const handshakeLabel = (pair) => (pair.newest === null ? "–" : `${formatAge(pair.newest)} ago`);
 
-export const describe = (pair, name) =>
-  `${pair.a.name} – ${pair.b.name}: ${pathOf(pair, name)}${pair.newest === null ? "" : `, handshake ${handshakeOf(pair)}`}`;
+export const describe = (pair, nameOf) =>
+  `${pair.a.name} – ${pair.b.name}: ${pathLabel(pair, nameOf)}${pair.newest === null ? "" : `, handshake ${handshakeLabel(pair)}`}`;
 
-/** Returns the class for drawing a pair: the state, and of direct ones how old the handshake is. */
-export const look = (pair) =>
+/** Returns a pair's CSS classes: its state and, for a direct pair, its handshake age. */
+export const pairClass = (pair) =>
   (pair.state === "direct" ? `direct age${Math.min(2, Math.floor(pair.newest / 60))}` : pair.state);
 
-export const counts = (pairs) => Object.fromEntries(STATES.map((state) => [state, pairs.filter((pair) => pair.state === state).length]));
+export const countByState = (pairs) => Object.fromEntries(STATES.map((state) => [state, pairs.filter((pair) => pair.state === state).length]));

@@ -1,111 +1,112 @@
-// The mesh as a ring of nodes, with a line for each pair: for as many nodes as have room for their names.
+// Draws a small mesh as a ring of labeled nodes, with one edge per pair.
 import { svg } from "./dom.js";
-import { counts, describe, handshakeOf, isCentre, look, otherEnd } from "./pairs.js";
+import { countByState, describe, handshakeLabel, isHubOrManager, otherEnd, pairClass } from "./pairs.js";
 
-const NAME_LENGTH = 16;
-const LEVEL_NAMES_UP_TO = 14;
+const MAX_LABEL_LENGTH = 16;
+const MAX_HORIZONTAL_LABELS = 14;
 
-/** The width in pixels below which a screen is narrow. */
-export const NARROW = 640;
+/** Width in pixels below which the narrow layout is used. */
+export const NARROW_WIDTH = 640;
 
-const short = (name) => (name.length > NAME_LENGTH ? `${name.slice(0, NAME_LENGTH - 1)}…` : name);
+const truncate = (name) => (name.length > MAX_LABEL_LENGTH ? `${name.slice(0, MAX_LABEL_LENGTH - 1)}…` : name);
 
-/** Up to this many nodes are all on one ring, so that no line runs through a node. */
-const ONE_RING_UP_TO = 14;
+/** Up to this many nodes share a single ring, so that no edge crosses a node. */
+const MAX_SINGLE_RING_NODES = 14;
 
 /**
- * Returns the place of each node: x, y, the angle, and whether it is on the outer ring. Managers and hubs come first or
- * within.
+ * Returns each node's position: x, y, angle, and whether it is on the outer ring. Managers and hubs come first on a
+ * single ring, and otherwise form the inner ring.
  */
-function places(nodes, width, height, aside) {
-  const centre = nodes.filter(isCentre);
-  const rest = nodes.filter((node) => !isCentre(node));
-  const ring = (list, radius, turn, outer) => list.map((node, at) => {
-    const angle = turn + (2 * Math.PI * at) / list.length;
+function layout(nodes, width, height, margin) {
+  const inner = nodes.filter(isHubOrManager);
+  const others = nodes.filter((node) => !isHubOrManager(node));
+  const arrange = (list, radius, startAngle, outer) => list.map((node, index) => {
+    const angle = startAngle + (2 * Math.PI * index) / list.length;
     return [node, { x: width / 2 + radius * Math.sin(angle), y: height / 2 - radius * Math.cos(angle), angle, outer }];
   });
-  const most = Math.min(width - 2 * aside, height - 90) / 2;
-  if (nodes.length <= ONE_RING_UP_TO || rest.length === 0) {
-    return new Map(ring(nodes, nodes.length === 1 ? 0 : most, 0, nodes.length > 1));
+  const maxRadius = Math.min(width - 2 * margin, height - 90) / 2;
+  if (nodes.length <= MAX_SINGLE_RING_NODES || others.length === 0) {
+    return new Map(arrange(nodes, nodes.length === 1 ? 0 : maxRadius, 0, nodes.length > 1));
   }
   return new Map([
-    ...ring(centre, centre.length === 1 ? 0 : most * 0.42, 0, false),
-    ...ring(rest, most, Math.PI / Math.max(rest.length, 2), true)]);
+    ...arrange(inner, inner.length === 1 ? 0 : maxRadius * 0.42, 0, false),
+    ...arrange(others, maxRadius, Math.PI / Math.max(others.length, 2), true)]);
 }
 
-function nameOf(node, place, level, radius, beneath) {
-  const text = short(node.name);
-  const away = radius + 8;
-  const above = Math.cos(place.angle) > 0.3;
-  if (!place.outer || (beneath && !above)) {
+function nodeLabel(node, position, horizontal, radius, labelsBelow) {
+  const text = truncate(node.name);
+  const offset = radius + 8;
+  const above = Math.cos(position.angle) > 0.3;
+  if (!position.outer || (labelsBelow && !above)) {
     return svg("text", { "text-anchor": "middle", y: radius + 17 }, text);
   }
-  const right = Math.sin(place.angle) >= -0.001;
-  if (level) {
-    const below = Math.cos(place.angle) < 0;
-    return !beneath && Math.abs(Math.sin(place.angle)) > 0.3
-      ? svg("text", { "text-anchor": right ? "start" : "end", x: right ? away : -away, y: 4 }, text)
+  const right = Math.sin(position.angle) >= -0.001;
+  if (horizontal) {
+    const below = Math.cos(position.angle) < 0;
+    return !labelsBelow && Math.abs(Math.sin(position.angle)) > 0.3
+      ? svg("text", { "text-anchor": right ? "start" : "end", x: right ? offset : -offset, y: 4 }, text)
       : svg("text", { "text-anchor": "middle", y: below ? radius + 17 : -radius - 8 }, text);
   }
-  const degrees = (place.angle * 180) / Math.PI - 90;
+  const degrees = (position.angle * 180) / Math.PI - 90;
   return svg("text", {
     "text-anchor": right ? "start" : "end",
-    transform: `rotate(${(right ? degrees : degrees + 180).toFixed(1)}) translate(${right ? away : -away} 4)`,
+    transform: `rotate(${(right ? degrees : degrees + 180).toFixed(1)}) translate(${right ? offset : -offset} 4)`,
   }, text);
 }
 
-/** Makes the text of a line while one of its ends is chosen; it is near the other end. */
-function note(pair, node, at, name) {
-  const [from, to] = [at.get(node), at.get(otherEnd(pair, node))];
-  const text = pair.state === "relayed" ? `via ${pair.relays.map(name).map(short).join(", ")}`
-    : pair.newest === null ? "no handshake" : handshakeOf(pair).replace(" ago", "");
+/** Creates the label for an edge of the selected node, placed closer to the other end. */
+function edgeLabel(pair, node, positions, nameOf) {
+  const [from, to] = [positions.get(node), positions.get(otherEnd(pair, node))];
+  const text = pair.state === "relayed" ? `via ${pair.relays.map(nameOf).map(truncate).join(", ")}`
+    : pair.newest === null ? "no handshake" : handshakeLabel(pair).replace(" ago", "");
   return svg("text", { class: "note", "text-anchor": "middle", x: from.x + 0.62 * (to.x - from.x), y: from.y + 0.62 * (to.y - from.y) + 4 }, text);
 }
 
 /**
- * @param chosen a node, or null
- * @param choose is called with a node, or null
+ * Draws the ring.
+ * @param selected the selected node, or null
+ * @param selectNode called with a node, or with null to clear the selection
  */
-export function ring({ nodes, pairs, chosen, choose, name, width }) {
-  // Names beside their dots take room that a narrow screen has not.
-  const beneath = width < NARROW;
-  const height = Math.min(width, nodes.length <= ONE_RING_UP_TO ? 480 : 680);
-  const at = places(nodes, width, height, beneath ? 45 : nodes.length <= ONE_RING_UP_TO ? 130 : 115);
-  const radius = nodes.length > LEVEL_NAMES_UP_TO ? 8 : 12;
-  const level = nodes.length <= LEVEL_NAMES_UP_TO;
+export function ring({ nodes, pairs, selected, selectNode, nameOf, width }) {
+  // A narrow screen has no room for labels beside the nodes.
+  const labelsBelow = width < NARROW_WIDTH;
+  const height = Math.min(width, nodes.length <= MAX_SINGLE_RING_NODES ? 480 : 680);
+  const positions = layout(nodes, width, height, labelsBelow ? 45 : nodes.length <= MAX_SINGLE_RING_NODES ? 130 : 115);
+  const radius = nodes.length > MAX_HORIZONTAL_LABELS ? 8 : 12;
+  const horizontal = nodes.length <= MAX_HORIZONTAL_LABELS;
   const line = (pair) => {
-    const [from, to] = [at.get(pair.a), at.get(pair.b)];
-    const of = chosen !== null && (pair.a === chosen || pair.b === chosen);
-    return svg("line", { class: `pair ${look(pair)} ${chosen === null ? "" : of ? "of" : "faint"}`, x1: from.x, y1: from.y, x2: to.x, y2: to.y },
-      svg("title", {}, describe(pair, name)));
+    const [from, to] = [positions.get(pair.a), positions.get(pair.b)];
+    const highlighted = selected !== null && (pair.a === selected || pair.b === selected);
+    return svg("line", { class: `pair ${pairClass(pair)} ${selected === null ? "" : highlighted ? "of" : "faint"}`, x1: from.x, y1: from.y, x2: to.x, y2: to.y },
+      svg("title", {}, describe(pair, nameOf)));
   };
-  const dot = (node, place) => {
-    const own = counts(pairs.filter((pair) => pair.a === node || pair.b === node));
-    const { x, y } = at.get(node);
+  const dot = (node, index) => {
+    const counts = countByState(pairs.filter((pair) => pair.a === node || pair.b === node));
+    const { x, y } = positions.get(node);
     const group = svg("g", {
       class: `dot ${node.status}`, transform: `translate(${x.toFixed(1)} ${y.toFixed(1)})`,
-      role: "button", tabindex: (chosen ?? nodes[0]) === node ? "0" : "-1", "data-key": `dot ${node.id}`, "aria-pressed": String(node === chosen),
-      "aria-label": `${node.name}, ${node.status}: ${own.direct} direct, ${own.relayed} relayed, ${own.down} without a session, ${own.unknown} not told of`,
+      role: "button", tabindex: (selected ?? nodes[0]) === node ? "0" : "-1", "data-key": `dot ${node.id}`, "aria-pressed": String(node === selected),
+      "aria-label": `${node.name}, ${node.status}: ${counts.direct} direct, ${counts.relayed} relayed, ${counts.down} without a session, ${counts.unknown} unknown`,
     },
     svg("title", {}, `${node.name}: ${node.status}`),
     node.status === "online" ? svg("circle", { class: "beat", r: radius }) : null,
     svg("circle", { class: "focus", r: radius + 7 }),
     node.hub ? svg("circle", { class: "hub", r: radius + 5 }) : null,
     svg("circle", { class: `node ${node.role === "mgmt" ? "manager" : ""}`, r: radius }),
-    nameOf(node, at.get(node), level, radius, beneath && level));
-    group.addEventListener("click", () => choose(node === chosen ? null : node));
-    group.addEventListener("keydown", (event) => key(event, place));
+    nodeLabel(node, positions.get(node), horizontal, radius, labelsBelow && horizontal));
+    group.addEventListener("click", () => selectNode(node === selected ? null : node));
+    group.addEventListener("keydown", (event) => onKeyDown(event, index));
     return group;
   };
-  const key = (event, place) => {
+  const onKeyDown = (event, index) => {
     const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[event.key];
     if (event.key === "Escape") {
-      choose(null);
+      selectNode(null);
     } else if (event.key === "Enter" || event.key === " ") {
-      choose(nodes[place] === chosen ? null : nodes[place]);
+      selectNode(nodes[index] === selected ? null : nodes[index]);
     } else if (step !== undefined) {
-      const next = dots[(place + step + nodes.length) % nodes.length];
-      dots.forEach((each) => each.setAttribute("tabindex", each === next ? "0" : "-1"));
+      const next = dots[(index + step + nodes.length) % nodes.length];
+      dots.forEach((element) => element.setAttribute("tabindex", element === next ? "0" : "-1"));
       next.focus();
     } else {
       return;
@@ -113,7 +114,7 @@ export function ring({ nodes, pairs, chosen, choose, name, width }) {
     event.preventDefault();
   };
   const dots = nodes.map(dot);
-  const own = chosen === null ? [] : pairs.filter((pair) => pair.a === chosen || pair.b === chosen);
-  return svg("svg", { class: "mesh", viewBox: `0 0 ${width} ${height}`, role: "group", "aria-label": "The mesh; the tables below say the same" },
-    ...pairs.filter((pair) => !own.includes(pair)).map(line), ...own.map(line), ...dots, ...own.map((pair) => note(pair, chosen, at, name)));
+  const selectedPairs = selected === null ? [] : pairs.filter((pair) => pair.a === selected || pair.b === selected);
+  return svg("svg", { class: "mesh", viewBox: `0 0 ${width} ${height}`, role: "group", "aria-label": "Mesh graph. The tables below contain the same data." },
+    ...pairs.filter((pair) => !selectedPairs.includes(pair)).map(line), ...selectedPairs.map(line), ...dots, ...selectedPairs.map((pair) => edgeLabel(pair, selected, positions, nameOf)));
 }

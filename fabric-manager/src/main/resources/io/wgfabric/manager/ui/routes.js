@@ -1,26 +1,26 @@
-// The networks behind nodes, and the nodes that forward between others.
-import { byName, change, list } from "./api.js";
-import { ask, attempt } from "./dialog.js";
-import { button, checkbox, el, link, mono, show, status, table } from "./dom.js";
+// Routes view: subnet routes and hubs.
+import { byName, list, mutate } from "./api.js";
+import { confirmDialog, runAction } from "./dialog.js";
+import { button, checkbox, el, link, mono, render, status, table } from "./dom.js";
 
 export const title = "Routes";
 
 async function setRoute(node, network, approve, context) {
-  const answer = await ask(`${approve ? "Approve" : "Withdraw"} ${network}?`,
-    approve ? `Other nodes send to it through ${node.name}.` : `Other nodes no longer send to it through ${node.name}.`,
-    approve ? "Approve" : "Withdraw", approve ? [checkbox("site", "Another node leads to the same machines")] : [], !approve);
-  if (answer) {
-    const networks = [...(node.routes ?? []).filter((each) => each !== network), ...(approve ? [network] : [])];
-    await attempt(() => change("PUT", `/v1/nodes/${node.id}/routes?same-site=${answer.site === "on"}`, { networks }),
-      `${network} is ${approve ? "approved" : "withdrawn"}`);
+  const values = await confirmDialog(`${approve ? "Approve" : "Withdraw"} ${network}?`,
+    approve ? `Traffic to this subnet will be routed through ${node.name}.` : `Traffic to this subnet will no longer be routed through ${node.name}.`,
+    approve ? "Approve" : "Withdraw", approve ? [checkbox("site", "Another router serves the same site (failover)")] : [], !approve);
+  if (values) {
+    const networks = [...(node.routes ?? []).filter((route) => route !== network), ...(approve ? [network] : [])];
+    await runAction(() => mutate("PUT", `/v1/nodes/${node.id}/routes?same-site=${values.site === "on"}`, { networks }),
+      `${network} ${approve ? "approved" : "withdrawn"}`);
     context.refresh();
   }
 }
 
 async function setHub(node, context) {
-  const action = node.hub ? "End" : "Make hub";
-  if (await ask(`${node.name}: ${node.hub ? "no hub any more" : "a hub"}?`, "A hub can read what it forwards between others.", action)) {
-    await attempt(() => change("PUT", `/v1/nodes/${node.id}/hub`, { hub: !node.hub }), "It is saved");
+  const action = node.hub ? "Disable hub" : "Enable hub";
+  if (await confirmDialog(`${node.hub ? "Stop using" : "Use"} ${node.name} as a hub?`, "A hub can read the traffic that it relays between other nodes.", action)) {
+    await runAction(() => mutate("PUT", `/v1/nodes/${node.id}/hub`, { hub: !node.hub }), "Changes saved");
     context.refresh();
   }
 }
@@ -28,28 +28,28 @@ async function setHub(node, context) {
 function routeRow(node, network, context) {
   const approved = node.routes?.includes(network) ?? false;
   return [
-    el("span", {}, mono(network), network.endsWith("/0") && el("small", {}, "the internet")),
+    el("span", {}, mono(network), network.endsWith("/0") && el("small", {}, "exit node")),
     link(node.name, "nodes", node.name),
     status(!approved ? "offered" : node.standbyRoutes?.includes(network) ? "standby" : "approved"),
-    context.mayAct ? button(approved ? "Withdraw" : "Approve", `${node.id} ${network}`, () => setRoute(node, network, !approved, context), approved ? "danger" : "") : ""];
+    context.canWrite ? button(approved ? "Withdraw" : "Approve", `${node.id} ${network}`, () => setRoute(node, network, !approved, context), approved ? "danger" : "") : ""];
 }
 
-export function open(place, context) {
+export function mount(container, context) {
   return {
-    async update(now) {
+    async update(cluster) {
       const nodes = (await list("/v1/nodes")).sort(byName);
-      const isPool = (network) => now.pools.includes(network);
+      const isPool = (network) => cluster.pools.includes(network);
       const routes = nodes.flatMap((node) =>
         (node.offeredRoutes ?? []).filter((network) => !isPool(network)).map((network) => routeRow(node, network, context)));
-      const willing = nodes.filter((node) => node.hub || node.role === "mgmt" || node.offeredRoutes?.some(isPool));
-      show(place,
-        table("Networks behind nodes", ["Network", "Through", "State", "Actions"], routes,
-          "No node offers a network; “fabric peer offer 192.168.7.0/24” on a node does."),
+      const hubCandidates = nodes.filter((node) => node.hub || node.role === "mgmt" || node.offeredRoutes?.some(isPool));
+      render(container,
+        table("Subnet routes", ["Subnet", "Router", "State", "Actions"], routes,
+          "No subnet routes. To advertise one, run “fabric peer offer 192.168.7.0/24” on a node."),
         el("h2", {}, "Hubs"),
-        table("Nodes that can forward between others", ["Node", "State", "Actions"],
-          willing.map((node) => [node.name, status(node.hub ? "hub" : "offered"),
-            context.mayAct ? button(node.hub ? "End" : "Make hub", `hub ${node.id}`, () => setHub(node, context)) : ""]),
-          "No node offers to be a hub."));
+        table("Nodes that can relay traffic for other nodes", ["Node", "State", "Actions"],
+          hubCandidates.map((node) => [node.name, node.hub ? status("hub") : el("span", { class: "status offered" }, "eligible"),
+            context.canWrite ? button(node.hub ? "Disable hub" : "Enable hub", `hub ${node.id}`, () => setHub(node, context)) : ""]),
+          "No nodes are eligible to be a hub."));
     },
   };
 }

@@ -1,54 +1,54 @@
-// The settings of the mesh, the backup, and what the answering manager knows of itself.
-import { blob, change, get } from "./api.js";
-import { ask, attempt } from "./dialog.js";
-import { age, button, checkbox, download, el, facts, field, input, mono, select, show, table } from "./dom.js";
+// Settings view: mesh settings, backup download, and the status of the manager that serves this page.
+import { get, getBlob, mutate } from "./api.js";
+import { confirmDialog, runAction } from "./dialog.js";
+import { button, checkbox, download, el, field, formatAge, input, mono, render, select, summaryCards, table } from "./dom.js";
 
 export const title = "Settings";
 
-const DAY = 86_400;
+const DAY_SECONDS = 86_400;
 
-async function changeMesh(context) {
+async function editMeshSettings(context) {
   const mesh = await get("/v1/mesh");
-  const days = mesh.rotateEverySeconds ? String(mesh.rotateEverySeconds / DAY) : "";
-  const wish = await ask("Change the mesh", "Tunnels that both sides keep are not touched.", "Save", [
-    field("Topology", select("topology", [["mesh", "mesh: each with each"], ["hub", "hub: all with the hubs"]], mesh.topology)),
-    field("Rotate keys after days (empty: never)", input("days", { type: "number", min: "0", step: "any", value: days })),
+  const days = mesh.rotateEverySeconds ? String(mesh.rotateEverySeconds / DAY_SECONDS) : "";
+  const values = await confirmDialog("Edit mesh settings", "Tunnels that remain in the new topology are not interrupted.", "Save", [
+    field("Topology", select("topology", [["mesh", "Full mesh"], ["hub", "Hub and spoke"]], mesh.topology)),
+    field("Key rotation interval in days (default: never)", input("days", { type: "number", min: "0", step: "any", value: days })),
     checkbox("preshared", "Pre-shared keys", mesh.presharedKeys)]);
-  if (wish) {
-    await attempt(async () => {
-      await change("PUT", "/v1/mesh", { topology: wish.topology, rotateEverySeconds: Math.round(wish.days * DAY) || undefined });
-      if ((wish.preshared === "on") !== mesh.presharedKeys) {
-        await change("PUT", "/v1/mesh/preshared-keys", { on: !mesh.presharedKeys });
+  if (values) {
+    await runAction(async () => {
+      await mutate("PUT", "/v1/mesh", { topology: values.topology, rotateEverySeconds: Math.round(values.days * DAY_SECONDS) || undefined });
+      if ((values.preshared === "on") !== mesh.presharedKeys) {
+        await mutate("PUT", "/v1/mesh/preshared-keys", { on: !mesh.presharedKeys });
       }
-    }, "It is saved");
+    }, "Changes saved");
     context.refresh();
   }
 }
 
-const backUp = () => attempt(
-  async () => download(`fabric-${new Date().toISOString().slice(0, 10)}.backup`, await blob("/v1/backup")),
-  "The backup is saved. It opens with a manager’s sealing.key alone: keep a copy of that apart from it");
+const downloadBackup = () => runAction(
+  async () => download(`fabric-${new Date().toISOString().slice(0, 10)}.backup`, await getBlob("/v1/backup")),
+  "Backup downloaded. Restoring it requires a manager’s sealing.key; store a copy of that key separately.");
 
-export function open(place, context) {
+export function mount(container, context) {
   if (context.isAdmin) {
-    context.tools.append(button("Change the mesh", "mesh", () => changeMesh(context)), button("Download a backup", "backup", backUp, "main"));
+    context.toolbar.append(button("Edit mesh settings", "mesh", () => editMeshSettings(context)), button("Download backup", "backup", downloadBackup, "main"));
   }
   return {
-    async update(now) {
+    async update(status) {
       const mesh = await get("/v1/mesh");
-      show(place,
-        facts([
+      render(container,
+        summaryCards([
           ["Topology", mesh.topology],
-          ["Keys are rotated", mesh.rotateEverySeconds ? `every ${age(mesh.rotateEverySeconds)}` : "when asked"],
+          ["Key rotation", mesh.rotateEverySeconds ? `every ${formatAge(mesh.rotateEverySeconds)}` : "manual"],
           ["Pre-shared keys", mesh.presharedKeys ? "on" : "off"],
         ]),
         el("h2", {}, "This manager"),
-        table(`What ${now.manager.name} knows`, ["What", "Value"], [
-          ["Cluster", mono(now.cluster)],
-          ["Version", `${now.version}, cluster level ${now.level}, epoch ${now.epoch}`],
-          ["Log", `${now.raft.role} in term ${now.raft.term}, committed ${now.raft.committed}, applied ${now.raft.applied}`],
-          ["State’s digest", mono(now.digest)],
-          ["Pools", mono(now.pools.join(", "))],
+        table(`Status of ${status.manager.name}`, ["Property", "Value"], [
+          ["Cluster", mono(status.cluster)],
+          ["Version", `${status.version}, feature level ${status.level}, epoch ${status.epoch}`],
+          ["Raft", `${status.raft.role} in term ${status.raft.term}, committed ${status.raft.committed}, applied ${status.raft.applied}`],
+          ["State digest", mono(status.digest)],
+          ["Address pools", mono(status.pools.join(", "))],
         ], ""));
     },
   };

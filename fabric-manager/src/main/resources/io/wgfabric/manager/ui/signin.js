@@ -1,12 +1,12 @@
-// Exchanges an operator's credential for a session. The credential is neither stored nor shown.
+// Sign-in page. Exchanges an operator credential for a session; the credential is never stored or displayed.
 import { get, signIn } from "./api.js";
 import { button, el, field, mono } from "./dom.js";
 
-const MAX_FILE = 64 * 1024;
+const MAX_FILE_BYTES = 64 * 1024;
 
-async function credentialOf(file) {
-  if (file.size > MAX_FILE) {
-    throw new Error("this is no operator's file");
+async function readCredential(file) {
+  if (file.size > MAX_FILE_BYTES) {
+    throw new Error("not a valid operator credential file");
   }
   try {
     const { credential } = JSON.parse(await file.text());
@@ -14,55 +14,56 @@ async function credentialOf(file) {
       return credential;
     }
   } catch {
-    // Such a file is refused like one without a credential.
+    // Invalid JSON is rejected like a file without a credential.
   }
-  throw new Error("this is no operator's file");
+  throw new Error("not a valid operator credential file");
 }
 
-function viaProvider(provider, wrong) {
-  const begin = () => get("/v1/sign-in?begin=browser").then(
-    (offer) => location.assign(offer.authorization),
-    (refusal) => { wrong.textContent = refusal.message; });
+function providerSignIn(provider, errorMessage) {
+  const redirect = () => get("/v1/sign-in?begin=browser").then(
+    (response) => location.assign(response.authorization),
+    (error) => { errorMessage.textContent = error.message; });
   return el("div", { class: "provider" },
-    button(`Sign in with ${new URL(provider.issuer).hostname}`, "provider", begin, "main"),
-    el("details", {}, el("summary", {}, "In a terminal"), el("code", { class: "joinline mono" }, provider.loginCommand)));
+    button(`Sign in with ${new URL(provider.issuer).hostname}`, "provider", redirect, "main"),
+    el("details", {}, el("summary", {}, "Sign in from the CLI"), el("code", { class: "joinline mono" }, provider.loginCommand)));
 }
 
 /**
- * @param why the reason for asking again
+ * Renders the sign-in form.
+ * @param reason why the user must sign in again, or an empty string
  * @param provider the cluster's identity provider, if it has one
- * @param done is called with the operator who is signed in
+ * @param onSignedIn called with the new session
  */
-export function signin(place, why, provider, done) {
-  const file = el("input", { type: "file", id: "file", accept: ".json,application/json" });
-  const pasted = el("input", { type: "password", id: "credential", autocomplete: "off", spellcheck: "false", placeholder: "wgfop.…" });
-  const wrong = el("p", { role: "alert", class: "refused" }, why);
+export function renderSignIn(container, reason, provider, onSignedIn) {
+  const fileInput = el("input", { type: "file", id: "file", accept: ".json,application/json" });
+  const credentialInput = el("input", { type: "password", id: "credential", autocomplete: "off", spellcheck: "false", placeholder: "wgfop.…" });
+  const errorMessage = el("p", { role: "alert", class: "refused" }, reason);
   const form = el("form", {},
-    field("operator.json", file),
-    field("or the credential in it", pasted),
-    wrong,
+    field("Credential file (operator.json)", fileInput),
+    field("Or paste a credential", credentialInput),
+    errorMessage,
     el("button", { type: "submit", class: provider ? "" : "main" }, "Sign in"));
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
-    wrong.textContent = "";
+    errorMessage.textContent = "";
     try {
-      const credential = file.files.length > 0 ? await credentialOf(file.files[0]) : pasted.value.trim();
+      const credential = fileInput.files.length > 0 ? await readCredential(fileInput.files[0]) : credentialInput.value.trim();
       if (!/^[\x21-\x7e]+$/.test(credential)) {
-        throw new Error("choose your operator's file, or paste the credential");
+        throw new Error("select an operator credential file or paste a credential");
       }
-      done(await signIn(credential));
-    } catch (refusal) {
-      wrong.textContent = refusal.message;
-      (file.files.length > 0 ? file : pasted).focus();
+      onSignedIn(await signIn(credential));
+    } catch (error) {
+      errorMessage.textContent = error.message;
+      (fileInput.files.length > 0 ? fileInput : credentialInput).focus();
     } finally {
       form.reset();
     }
   });
-  place.replaceChildren(el("section", { class: "card signin" },
+  container.replaceChildren(el("section", { class: "card signin" },
     el("h1", {}, "Sign in"),
-    provider && viaProvider(provider, wrong),
-    el("p", { class: "soft" }, "With an operator’s file: the first manager has one in its data folder. On a phone, scan the code that ",
-      mono("fabric operator login"), " prints."),
+    provider && providerSignIn(provider, errorMessage),
+    el("p", { class: "soft" }, "Use an operator credential file. The first manager has one in its data directory. On a phone, scan the QR code printed by ",
+      mono("fabric operator login"), "."),
     form));
-  (provider ? place.querySelector("button") : pasted).focus();
+  (provider ? container.querySelector("button") : credentialInput).focus();
 }

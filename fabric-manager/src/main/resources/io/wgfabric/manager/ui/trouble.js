@@ -1,58 +1,58 @@
-// Finds what is wrong, by name, the gravest first. A device that is offline is no trouble: phones sleep.
+// Detects cluster health issues, most severe first. An offline device is not an issue, because phones sleep.
 import { byName, list } from "./api.js";
-import { el, link, moment } from "./dom.js";
-import { actions } from "./nodes.js";
+import { el, link, relativeTime } from "./dom.js";
+import { actionButtons } from "./nodes.js";
 
-const MOST = 10;
+const MAX_LISTED_ISSUES = 10;
 
-const DECIDING = ["leader", "follower", "learner"];
+const ACTIVE_RAFT_ROLES = ["leader", "follower", "learner"];
 
-/** @returns items with "grave", "text", and the "node" that they are about with the "actions" that mend it */
-function ofNode(node, now) {
-  const item = (grave, text, ...wanted) => [{ grave, node, text, actions: wanted }];
-  const manager = now.managers.find((each) => each.id === node.id);
-  if (node.status === "quarantined") return item(false, [`is in quarantine: ${node.cause}`], "Release", "Remove");
-  if (node.status === "pending") return item(false, ["waits for approval"], "Approve", "Remove");
-  if (manager && !DECIDING.includes(manager.role)) {
-    return item(true, ["is a manager that takes no part in decisions. Start it, or remove it if its disk is lost."], "Remove");
+/** Returns a node's issues, each with "critical", "text", the affected "node" and the suggested "actions". */
+function nodeIssues(node, cluster) {
+  const issue = (critical, text, ...labels) => [{ critical, node, text, actions: labels }];
+  const manager = cluster.managers.find((candidate) => candidate.id === node.id);
+  if (node.status === "quarantined") return issue(false, [`is quarantined: ${node.cause}`], "Release", "Remove");
+  if (node.status === "pending") return issue(false, ["is awaiting approval"], "Approve", "Remove");
+  if (manager && !ACTIVE_RAFT_ROLES.includes(manager.role)) {
+    return issue(true, ["is a manager that is not participating in Raft. Start it, or remove it if its disk is lost."], "Remove");
   }
   if (node.device) return [];
-  if (node.status === "offline") return item(true, ["went offline ", moment(node.statusSince), ". Look at its agent, or remove it if it is gone."], "Remove");
-  if (node.status === "suspect") return item(false, ["misses heartbeats"]);
-  if (node.drift) return item(true, [`has another configuration than was decided: ${node.drift}`], "Quarantine");
-  if (node.open) return item(true, [`lets in everything: ${node.open}`], "Quarantine");
+  if (node.status === "offline") return issue(true, ["went offline ", relativeTime(node.statusSince), ". Check its agent, or remove the node if it no longer exists."], "Remove");
+  if (node.status === "suspect") return issue(false, ["is missing heartbeats"]);
+  if (node.drift) return issue(true, [`has configuration drift: ${node.drift}`], "Quarantine");
+  if (node.open) return issue(true, [`is not enforcing the access policy: ${node.open}`], "Quarantine");
   return [];
 }
 
-function find(now, nodes) {
-  const weight = (item) => 2 * item.grave + (item.node.role === "mgmt");
-  const found = [...nodes].sort(byName).flatMap((node) => ofNode(node, now)).sort((a, b) => weight(b) - weight(a));
-  return now.stale || !now.leader
-    ? [{ grave: true, text: ["No majority of the managers answers. Tunnels go on, but nothing can be changed: start the managers below."] }, ...found]
-    : found;
+function findIssues(cluster, nodes) {
+  const priority = (issue) => 2 * issue.critical + (issue.node.role === "mgmt");
+  const issues = [...nodes].sort(byName).flatMap((node) => nodeIssues(node, cluster)).sort((a, b) => priority(b) - priority(a));
+  return cluster.stale || !cluster.leader
+    ? [{ critical: true, text: ["The managers have lost quorum. Existing tunnels keep working, but no changes can be made. Start the managers listed below."] }, ...issues]
+    : issues;
 }
 
-const count = (found) => `${found.length} ${found.length === 1 ? "thing needs" : "things need"} a look`;
+const summary = (issues) => `${issues.length} ${issues.length === 1 ? "issue needs" : "issues need"} attention`;
 
-const level = (found) => (found.some((item) => item.grave) ? "grave" : "mild");
+const severityClass = (issues) => (issues.some((issue) => issue.critical) ? "grave" : "mild");
 
-/** Shows in every view that there is trouble. The nodes are fetched only if their counts say that there may be some. */
-export async function announce(place, now) {
-  const calm = now.nodes.online === now.nodes.total && now.managers.every((manager) => DECIDING.includes(manager.role));
-  const found = find(now, calm ? [] : await list("/v1/nodes"));
-  place.replaceChildren(found.length === 0 ? "" : el("a", { class: `badge ${level(found)}`, href: "#overview" }, count(found)));
+/** Renders the issue badge in the header. Fetches the node list only if the cluster status suggests an issue. */
+export async function renderBadge(container, cluster) {
+  const allHealthy = cluster.nodes.online === cluster.nodes.total && cluster.managers.every((manager) => ACTIVE_RAFT_ROLES.includes(manager.role));
+  const issues = findIssues(cluster, allHealthy ? [] : await list("/v1/nodes"));
+  container.replaceChildren(issues.length === 0 ? "" : el("a", { class: `badge ${severityClass(issues)}`, href: "#overview" }, summary(issues)));
 }
 
-export function section(now, nodes, context) {
-  const found = find(now, nodes);
-  if (found.length === 0) {
-    return el("p", { class: "card status online" }, "All managers and nodes are well");
+export function panel(cluster, nodes, context) {
+  const issues = findIssues(cluster, nodes);
+  if (issues.length === 0) {
+    return el("p", { class: "card status online" }, "All nodes are healthy");
   }
-  return el("section", { class: `trouble ${level(found)}` },
-    el("h2", {}, count(found)),
-    el("ul", {}, ...found.slice(0, MOST).map((item) =>
-      el("li", { class: item.grave ? "grave" : "mild" },
-        el("p", {}, item.node && link(item.node.name, "nodes", item.node.name), " ", ...item.text),
-        item.node && actions(item.node, context, item.actions)))),
-    found.length > MOST && el("p", {}, link(`and ${found.length - MOST} more`, "nodes")));
+  return el("section", { class: `trouble ${severityClass(issues)}` },
+    el("h2", {}, summary(issues)),
+    el("ul", {}, ...issues.slice(0, MAX_LISTED_ISSUES).map((issue) =>
+      el("li", { class: issue.critical ? "grave" : "mild" },
+        el("p", {}, issue.node && link(issue.node.name, "nodes", issue.node.name), " ", ...issue.text),
+        issue.node && actionButtons(issue.node, context, issue.actions)))),
+    issues.length > MAX_LISTED_ISSUES && el("p", {}, link(`and ${issues.length - MAX_LISTED_ISSUES} more`, "nodes")));
 }

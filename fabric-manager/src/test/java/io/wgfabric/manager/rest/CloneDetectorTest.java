@@ -39,7 +39,10 @@ class CloneDetectorTest {
         String warning = detector.warningFor(NODE).orElseThrow();
         assertTrue(warning.startsWith("runs in two places, 10.0.0.5 and 10.0.0.9, "), warning);
         heartbeat("b", "10.0.0.9");
-        assertEquals(warning, detector.warningFor(NODE).orElseThrow(), "the same line, whoever asks");
+        assertEquals(
+                warning,
+                detector.warningFor(NODE).orElseThrow(),
+                "warning must not depend on which agent sent the last heartbeat");
         for (int i = 0; i < 20; i++) {
             heartbeat("b", "10.0.0.9");
         }

@@ -114,7 +114,7 @@ class WatchStreamTest {
         assertEquals(1, writes.size());
         stream.publish(new NetmapUpdate(history.get(2)));
         stream.publish(new NetmapUpdate(history.get(3)));
-        assertEquals(1, writes.size(), "one write at a time");
+        assertEquals(1, writes.size(), "only one write may be in progress");
         PublishedNetmap latest = history.get(3);
         StateVersion second = new StateVersion(1, new Revision(2));
         boolean deltasRetained = latest.nextDelta(second) != null;
@@ -138,7 +138,7 @@ class WatchStreamTest {
 
         drain();
 
-        assertEquals(2, received.size(), "the line that was on its way, and one for all the rest");
+        assertEquals(2, received.size(), "expected the in-flight delta followed by one full netmap");
         assertTrue(received.get(1).startsWith("{\"netmap\""));
         assertEquals(new StateVersion(1, new Revision(61)), stream.position().version());
     }
@@ -230,9 +230,9 @@ class WatchStreamTest {
         stream.publish(new NetmapUpdate(history.get(1)));
         stream.ping("{\"ping\":2}\n".getBytes(StandardCharsets.UTF_8), 0);
         drain();
-        assertEquals(2, received.size(), "no ping while there is something to say: " + received);
+        assertEquals(2, received.size(), "no ping should be sent while an update is pending: " + received);
         assertEquals("{\"ping\":1}", received.get(0));
-        assertEquals(1, timedUpdates, "a ping tells no change");
+        assertEquals(1, timedUpdates, "pings must not count toward update latency");
     }
 
     @Test

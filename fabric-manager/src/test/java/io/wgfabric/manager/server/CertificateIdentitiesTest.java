@@ -61,7 +61,9 @@ class CertificateIdentitiesTest {
         CertificateAuthority forgedCa = new CertificateAuthority(
                 oldCa.certificate(), newCaKey.getPrivate(), CertificateAuthority.NODE_CERT_LIFETIME);
         assertEquals(
-                Optional.empty(), identities.apply(chain(forgedCa)), "signed by another key in the authority's name");
+                Optional.empty(),
+                identities.apply(chain(forgedCa)),
+                "a certificate signed with the wrong CA key should be rejected");
         KeyPair keyPair = KeyPairs.generateP256();
         CertificateAuthority ca = CertificateAuthority.create(CLUSTER, keyPair, now);
         trustBundle = TrustBundle.of(ca.certificate());

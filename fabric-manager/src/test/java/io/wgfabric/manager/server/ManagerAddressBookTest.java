@@ -50,11 +50,11 @@ final class ManagerAddressBookTest {
                 addressBook.replicationAddresses());
         assertEquals(
                 "waiting for a majority of the managers: " + OTHER.text()
-                        + " at 10.0.0.2:7800, m2.invalid:7800;"
-                        + " start them, or say where they are now: fabric server run --manager HOST",
+                        + " at 10.0.0.2:7800, m2.invalid:7800; start them, or pass their"
+                        + " new addresses with 'fabric server run --manager HOST'",
                 addressBook.describeMissing(status(Set.of(SELF.text()))));
         assertEquals(
-                "waiting for a majority of the managers, all of which are connected",
+                "waiting for a majority of the managers to respond (all are connected)",
                 addressBook.describeMissing(status(Set.of(SELF.text(), OTHER.text()))));
     }
 }

@@ -130,18 +130,22 @@ class ReplicationAuthorizerTest {
         assertTrue(authorizer.isAllowedSource(overlayAddress(2)));
         assertFalse(authorizer.isAllowedSource(overlayAddress(11)));
         assertFalse(authorizer.isAllowedSource(overlayAddress(12)));
-        assertTrue(new ReplicationAuthorizer().isAllowedSource(overlayAddress(11)), "nothing is known yet");
+        assertTrue(
+                new ReplicationAuthorizer().isAllowedSource(overlayAddress(11)),
+                "all sources should be allowed before the state is loaded");
         assertTrue(authorizer.isAllowedSource(InetAddress.getByName("192.0.2.1")));
         assertTrue(
                 authorizer.isAllowedSource(InetAddress.getByName("10.0.200.8")),
-                "the network below may be in the pool");
+                "an unallocated pool address may be an underlay address and should be allowed");
         submit(
                 new Actor(Actor.Kind.MANAGER, NodeId.of(2).text(), "192.0.2.1"),
                 new InternalCommand.UpdateNode(
                         NodeId.of(2),
                         new NodeEndpoints(List.of(Address.parse("10.0.200.7")), 51820, 51821),
                         new ManagerServices("m:7443", "m:7800")));
-        assertTrue(newAuthorizer(LogStatus.Role.LEADER).isAllowedSource(overlayAddress(12)), "a manager is there");
+        assertTrue(
+                newAuthorizer(LogStatus.Role.LEADER).isAllowedSource(overlayAddress(12)),
+                "a manager's underlay address should be allowed");
     }
 
     private void joinPeer(int number, @Nullable Address address, String endpointAddress) {
@@ -178,8 +182,9 @@ class ReplicationAuthorizerTest {
         assertAllowed(true, follower, 9); // the local state may be stale, so this manager may have joined since
         assertAllowed(false, newAuthorizer(LogStatus.Role.LEADER), 9);
         assertTrue(
-                new ReplicationAuthorizer().isAllowed(NodeId.of(1).text()), "who knows nothing yet must hear somebody");
-        assertFalse(follower.isAllowed("no id"));
+                new ReplicationAuthorizer().isAllowed(NodeId.of(1).text()),
+                "any manager should be allowed before the state is loaded");
+        assertFalse(follower.isAllowed("invalid ID"));
     }
 
     @Test

@@ -90,7 +90,7 @@ abstract class AgentCommand implements Callable<Integer> {
 
     @Command(
             name = "join",
-            description = "Join with a token, bring the tunnel up, and keep it as the managers want it.",
+            description = "Join a cluster as a peer, bring up the tunnel and run the agent.",
             footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric peer join --token TOKEN",
@@ -102,35 +102,36 @@ abstract class AgentCommand implements Callable<Integer> {
                 required = true,
                 paramLabel = "TOKEN",
                 defaultValue = "${env:FABRIC_TOKEN}",
-                description = "What 'fabric token create --role peer' printed. In the environment, as FABRIC_TOKEN,"
-                        + " it stays out of the list of processes.")
+                description = "Join token from 'fabric token create --role peer'. Set FABRIC_TOKEN"
+                        + " instead to keep the token out of the process list.")
         private String token = "";
 
-        @Option(names = "--name", paramLabel = "NAME", description = "The node's name; the host's if left out.")
+        @Option(names = "--name", paramLabel = "NAME", description = "Node name, e.g. web-1. Default: the hostname.")
         private @Nullable String name;
 
         @Option(
                 names = "--interface",
                 paramLabel = "NAME",
-                description = "The WireGuard interface; ${DEFAULT-VALUE} if left out.")
+                description = "WireGuard interface name. Default: ${DEFAULT-VALUE}.")
         private String interfaceName = "wgf0";
 
         @Option(
                 names = "--advertise",
                 paramLabel = "HOST",
-                description = "Where other nodes reach this one; its own addresses if left out.")
+                description = "Hostname or IP address at which other nodes can reach"
+                        + " this node. Default: this host's addresses.")
         private @Nullable String advertise;
 
         @Option(
                 names = "--wireguard-port",
                 paramLabel = "PORT",
-                description = "WireGuard, UDP; ${DEFAULT-VALUE} if left out.")
+                description = "UDP port for WireGuard. Default: ${DEFAULT-VALUE}.")
         private int wireguardPort = 51_820;
 
         @Option(
                 names = "--spare-port",
                 paramLabel = "PORT",
-                description = "WireGuard while keys rotate, UDP; the one after --wireguard-port if left out.")
+                description = "UDP port for WireGuard during key rotation. Default: --wireguard-port + 1.")
         private @Nullable Integer sparePort;
 
         @Mixin
@@ -179,10 +180,9 @@ abstract class AgentCommand implements Callable<Integer> {
             return "Joined cluster " + response.cluster() + " as " + name + " with "
                     + response.node().addresses().stream()
                             .map(Address::toString)
-                            .collect(Collectors.joining(" and "))
-                    + " on " + interfaceName + ".\n"
+                            .collect(Collectors.joining(" and ")) + " on " + interfaceName + ".\n"
                     + (response.node().isPending()
-                            ? "It waits for approval, and goes on by itself then; an operator runs: fabric node approve "
+                            ? "This node is pending and will connect once approved. An operator must run: fabric node approve "
                                     + name + "\n"
                             : "");
         }
@@ -190,11 +190,12 @@ abstract class AgentCommand implements Callable<Integer> {
 
     @Command(
             name = "run",
-            description = "Start the agent of this machine again; the tunnel comes up without any manager.",
+            description = "Run the agent of a peer that has already joined. The"
+                    + " tunnel comes up even if no manager is reachable.",
             footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric peer run --data /srv/fabric",
-                "  fabric peer run --manager m9.example.net   when those that it knows are gone",
+                "  fabric peer run --manager m9.example.net   if all known managers are gone",
             })
     static final class RunCommand extends AgentCommand {
         @Override
@@ -202,7 +203,7 @@ abstract class AgentCommand implements Callable<Integer> {
             logOptions.apply();
             NodeStore store = nodeOptions.store();
             NodeStore.Identity identity = store.identity();
-            nodeOptions.out().println("Node " + identity.name() + " starts again on " + identity.interfaceName() + ".");
+            nodeOptions.out().println("Starting node " + identity.name() + " on " + identity.interfaceName() + ".");
             nodeOptions.out().flush();
             return agentOptions.runAgent(store, managerOption.addressStrings(), false, nodeOptions.out());
         }

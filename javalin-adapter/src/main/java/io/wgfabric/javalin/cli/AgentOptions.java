@@ -20,8 +20,8 @@ final class AgentOptions {
             names = "--metrics-file",
             paramLabel = "FILE",
             defaultValue = "${env:FABRIC_METRICS_FILE}",
-            description = "Keep this node's metrics there for Prometheus' node_exporter, whose textfile collector reads"
-                    + " what ends in .prom (env FABRIC_METRICS_FILE); none if left out.")
+            description = "Write this node's metrics to FILE for the Prometheus node_exporter textfile collector,"
+                    + " which reads *.prom files (env FABRIC_METRICS_FILE). Default: disabled.")
     private @Nullable Path metricsFile;
 
     void readOptions(FastArgParser parser) {
@@ -59,7 +59,7 @@ final class AgentOptions {
         Runtime.getRuntime().addShutdownHook(shutdownHook);
         agent.awaitRemoval()
                 .ifPresent(reason ->
-                        out.println("This node is no longer a member: " + reason + ". Its interface is down."));
+                        out.println("This node is no longer a cluster member: " + reason + ". Its interface is down."));
         out.flush();
         return 0;
     }
@@ -69,7 +69,7 @@ final class AgentOptions {
         try {
             LeaveClient.leave(store);
         } catch (IOException | RuntimeException e) {
-            LOGGER.log(Level.WARNING, "this ephemeral node could not say good-bye: {0}", e.getMessage());
+            LOGGER.log(Level.WARNING, "Failed to deregister this ephemeral node: {0}", e.getMessage());
         }
     }
 }

@@ -23,23 +23,26 @@ import tools.jackson.databind.JsonNode;
 /** Implements {@code fabric apply}, which makes the cluster match a configuration file. */
 @Command(
         name = "apply",
-        description = "Bring the cluster to what a file says, after a plan. What is so already is not done again.",
+        description = "Apply a configuration file to the cluster. Shows a plan first and changes only what differs.",
         footerHeading = "%nExamples:%n",
         footer = {
-            "  fabric apply fabric.yaml --plan           show it, and change nothing",
-            "  fabric apply fabric.yaml --secrets new    new tokens and credentials go there",
+            "  fabric apply fabric.yaml --plan           show the plan without applying it",
+            "  fabric apply fabric.yaml --secrets new    write new secrets to ./new",
         })
 final class ApplyCommand extends ApiCommand {
-    @Parameters(paramLabel = "FILE", description = "YAML or JSON, as 'fabric export' writes it; see docs/APPLY.md.")
+    @Parameters(
+            paramLabel = "FILE",
+            description = "Configuration file in YAML or JSON, as written by 'fabric export'. See docs/APPLY.md.")
     private Path file = Path.of("");
 
-    @Option(names = "--plan", description = "Show what would be done, and change nothing.")
+    @Option(names = "--plan", description = "Show the planned changes without applying them.")
     private boolean dryRun;
 
     @Option(
             names = "--secrets",
             paramLabel = "DIR",
-            description = "The folder for new tokens and operators' files, so that no log has them.")
+            description = "Directory for new join tokens and operator credential files, which"
+                    + " keeps them out of logs. Required if the plan creates any.")
     private @Nullable Path secretsDir;
 
     @Mixin
@@ -69,15 +72,15 @@ final class ApplyCommand extends ApiCommand {
         if (shouldApply) {
             requireRetainedAdmin(desired);
             prepareSecretsDir(steps);
-            confirmation.require("Make " + formatChangeCount(steps) + "?");
+            confirmation.require("Apply " + formatChangeCount(steps) + "?");
             for (int completed = 0; completed < steps.size(); completed++) {
                 try {
                     execute(steps.get(completed)).ifPresent(secretFile -> files.add(secretFile.toString()));
                 } catch (ControlException | IOException e) {
                     throw new IOException(
-                            "'" + lines.get(completed) + "' failed after " + completed + " of "
+                            "step '" + lines.get(completed) + "' failed after " + completed + " of "
                                     + formatChangeCount(steps) + ": " + e.getMessage()
-                                    + "; mend that, and apply the file again",
+                                    + "; fix the problem and apply the file again",
                             e);
                 }
             }
@@ -85,8 +88,8 @@ final class ApplyCommand extends ApiCommand {
         printer.printValue(
                 new ApplyResult(shouldApply, lines, plan.notes(), files),
                 () -> steps.isEmpty()
-                        ? "Nothing is to be changed.\n"
-                        : formatChangeCount(steps) + (shouldApply ? " made." : " planned; nothing was changed.")
+                        ? "No changes.\n"
+                        : formatChangeCount(steps) + (shouldApply ? " applied." : " planned; nothing was changed.")
                                 + (files.isEmpty() ? "" : " New secrets: " + String.join(", ", files)) + "\n");
         return 0;
     }
@@ -106,7 +109,8 @@ final class ApplyCommand extends ApiCommand {
                 JsonNode failures =
                         client.call("POST", "/v1/policy/test", request.body()).path("failures");
                 if (!failures.isEmpty()) {
-                    throw new IOException("nothing was changed, since the policy's " + TableCells.join(failures));
+                    throw new IOException(
+                            "nothing was changed because the policy's tests failed: " + TableCells.join(failures));
                 }
             }
         }
@@ -117,14 +121,14 @@ final class ApplyCommand extends ApiCommand {
         JsonNode session = client.call("GET", "/v1/sign-in", null).path("session");
         String admin = Operator.AccessLevel.ADMIN.text();
         if (!session.path("access").asString("").equals(admin)) {
-            throw new IOException("only an admin applies a file; name an admin's file with --context");
+            throw new IOException("applying a file requires the admin role; select an admin credential with --context");
         }
         String name = session.path("name").asString();
         if (session.has("operator")
                 && desired.operators() != null
                 && !admin.equals(desired.operators().get(name))) {
-            throw new IOException("this would revoke " + name
-                    + ", who applies it; keep him as an admin, or let another one apply it");
+            throw new IOException("this file would revoke " + name
+                    + ", the operator applying it; keep that operator as an admin, or apply the file as another admin");
         }
     }
 
@@ -134,11 +138,11 @@ final class ApplyCommand extends ApiCommand {
         }
         if (secretsDir == null) {
             throw new IllegalArgumentException(
-                    "this makes tokens or credentials; say where they go with --secrets DIR");
+                    "the plan creates tokens or credentials; specify a directory for them with --secrets DIR");
         }
         for (ApplyPlan.Step step : steps) {
             if (step instanceof ApplyPlan.CreateOperatorStep create && Files.exists(credentialFile(create))) {
-                throw new IOException(credentialFile(create) + " exists already; move it, or name another folder");
+                throw new IOException(credentialFile(create) + " already exists; move it or choose another directory");
             }
         }
         if (!Files.isDirectory(secretsDir)) {
@@ -183,7 +187,8 @@ final class ApplyCommand extends ApiCommand {
 
     @Command(
             name = "export",
-            description = "Print the cluster as a file for 'fabric apply'. It has no secret in it.",
+            description =
+                    "Print the cluster configuration in the format of 'fabric apply'. The output contains no secrets.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric export > fabric.yaml")
     static final class ExportCommand extends ApiCommand {

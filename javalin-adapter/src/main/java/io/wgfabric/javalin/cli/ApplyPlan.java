@@ -97,7 +97,7 @@ final class ApplyPlan {
                         addRequest("+ pool " + pool, "POST", "/v1/ipam/pools", new ApiRequests.AddPoolRequest(pool)));
         live.pools.stream()
                 .filter(pool -> !desired.contains(pool))
-                .forEach(pool -> notes.add("pool " + pool + " stays, since no pool is ever removed"));
+                .forEach(pool -> notes.add("pool " + pool + " is retained because pools cannot be removed"));
     }
 
     private void planReservations(SortedMap<String, SortedSet<Address>> desired) {
@@ -155,9 +155,9 @@ final class ApplyPlan {
             return;
         }
         if (hub && !manager && Collections.disjoint(ClusterSnapshot.prefixes(node, "offeredRoutes"), live.pools)) {
-            notes.add("node " + name + " is no hub before 'fabric peer offer hub' is run there");
+            notes.add("node " + name + " cannot be a hub until 'fabric peer offer hub' is run on it");
         } else {
-            addNodeUpdate(name, hub ? "hub" : "no hub", "/hub", new ApiRequests.SetHubRequest(hub));
+            addNodeUpdate(name, hub ? "hub" : "not a hub", "/hub", new ApiRequests.SetHubRequest(hub));
         }
     }
 
@@ -166,7 +166,7 @@ final class ApplyPlan {
                 || !Objects.equals(desired.rotateEvery(), live.mesh.rotateEvery())) {
             addRequest(
                     "~ mesh: topology " + desired.topology() + ", keys rotated "
-                            + (desired.rotateEvery() == null ? "when asked for" : "every " + desired.rotateEvery()),
+                            + (desired.rotateEvery() == null ? "on demand" : "every " + desired.rotateEvery()),
                     "PUT",
                     "/v1/mesh",
                     new ApiRequests.MeshSettingsRequest(
@@ -193,7 +193,7 @@ final class ApplyPlan {
                 if (advertised.contains(subnet) || node(name).has("device")) {
                     target.add(subnet);
                 } else {
-                    notes.add("node " + name + " does not offer " + subnet + " yet");
+                    notes.add("node " + name + " does not advertise " + subnet + " yet");
                 }
             }
             List<Prefix> retained = target.stream().filter(approved::contains).toList();
@@ -243,7 +243,7 @@ final class ApplyPlan {
 
     private void addRecord(String name, String target) {
         if (new DnsRecord(new NodeName(name), target).address() == null && !live.nodes.containsKey(target)) {
-            notes.add("record " + name + " waits for node " + target);
+            notes.add("record " + name + " is deferred until node " + target + " joins");
         } else {
             addRequest(
                     "+ record " + name + " " + target,

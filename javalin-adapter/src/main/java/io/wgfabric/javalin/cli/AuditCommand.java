@@ -26,13 +26,13 @@ import tools.jackson.databind.node.ObjectNode;
 /** Implements {@code fabric audit}, which lists, follows and verifies the audit log. */
 @Command(
         name = "audit",
-        description = "Who did what, when, and with what outcome: the newest entries of the audit chain.",
+        description = "Show the latest audit log entries: who did what, when, and with what outcome.",
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric audit --limit 20",
             "  fabric audit --after 4711 -o json",
             "  fabric audit --follow",
-            "  fabric audit --follow -o json --place audit.place >> audit.jsonl",
+            "  fabric audit --follow -o json --place audit.cursor >> audit.jsonl",
             "  fabric audit --verify",
             "  fabric audit export audit.jsonl",
             "  fabric audit --verify --file audit.jsonl"
@@ -49,34 +49,37 @@ final class AuditCommand extends ApiCommand {
 
     @Option(
             names = "--nodes",
-            description = "What nodes did by themselves, such as new endpoints and keys; it has a chain of its own.")
+            description =
+                    "Read the separate log of changes that nodes made themselves, such as new endpoints and keys.")
     private boolean nodeLog;
 
-    @Option(names = "--after", paramLabel = "N", description = "Begin after entry number N.")
+    @Option(
+            names = "--after",
+            paramLabel = "N",
+            description = "Start after entry number N. Default: show the latest entries.")
     private @Nullable Long after;
 
     @Option(
             names = "--limit",
-            paramLabel = "M",
+            paramLabel = "COUNT",
             defaultValue = "100",
-            description = "At most so many entries, 1 to 1000; 100 if left out.")
+            description = "Maximum number of entries, from 1 to 1000. Default: 100.")
     private int limit = 100;
 
-    @Option(names = "--follow", description = "Go on with what comes, until interrupted; with -o json, JSON lines.")
+    @Option(names = "--follow", description = "Stream new entries until interrupted. With -o json, print JSON Lines.")
     private boolean follow;
 
     @Option(
             names = "--place",
             paramLabel = "FILE",
-            description =
-                    "With --follow: go on after the entry whose number is in FILE, and keep it there. So an export"
-                            + " that was interrupted misses nothing.")
+            description = "With --follow: cursor file that stores the number of the last entry"
+                    + " printed, so that an interrupted export resumes without gaps.")
     private @Nullable Path cursorFile;
 
-    @Option(names = "--verify", description = "Check that all entries fit together; name the first that does not.")
+    @Option(names = "--verify", description = "Verify the hash chain and report the first invalid entry.")
     private boolean verify;
 
-    @Option(names = "--file", paramLabel = "FILE", description = "With --verify: check an export, without the cluster.")
+    @Option(names = "--file", paramLabel = "FILE", description = "With --verify: verify an exported file offline.")
     private @Nullable Path file;
 
     private long savedCursor;
@@ -86,8 +89,8 @@ final class AuditCommand extends ApiCommand {
         if (spec != null && ((cursorFile != null && !follow) || (file != null && !verify) || (verify && follow))) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--file goes with --verify, --place with --follow, and --follow without --verify;"
-                            + " see 'fabric audit --help'");
+                    "--file requires --verify, --place requires --follow, and --follow"
+                            + " cannot be combined with --verify; see 'fabric audit --help'");
         }
         if (verify) {
             return verify();
@@ -113,7 +116,7 @@ final class AuditCommand extends ApiCommand {
         AuditEntry first = verifier.first();
         AuditEntry newest = verifier.last();
         if (first == null || newest == null) {
-            throw new IOException("there is no entry to verify");
+            throw new IOException("no audit entries to verify");
         }
         ObjectNode result = Json.mapper()
                 .createObjectNode()
@@ -122,12 +125,12 @@ final class AuditCommand extends ApiCommand {
                 .put("hash", newest.hash().hex());
         printer.print(
                 result,
-                () -> "Entries " + first.number() + " to " + newest.number() + " fit together.\n"
+                () -> "Verified entries " + first.number() + " to " + newest.number() + ".\n"
                         + (first.number() == 1
-                                ? "They are the whole chain up to then.\n"
-                                : "Those before " + first.number()
-                                        + " are not among them; older ones live in exports.\n")
-                        + "Newest hash  " + newest.hash().hex() + "\n");
+                                ? "The chain is complete from the first entry.\n"
+                                : "Entries before " + first.number()
+                                        + " are not included; verify them from earlier exports.\n")
+                        + "Latest hash  " + newest.hash().hex() + "\n");
         return 0;
     }
 
@@ -162,7 +165,8 @@ final class AuditCommand extends ApiCommand {
         } catch (NoSuchFileException e) {
             return 0;
         } catch (NumberFormatException e) {
-            throw new IOException(cursorFile + " has no number of an entry in it; remove it to begin anew", e);
+            throw new IOException(
+                    "cursor file " + cursorFile + " does not contain an entry number; delete it to start over", e);
         }
     }
 
@@ -200,7 +204,7 @@ final class AuditCommand extends ApiCommand {
     static String table(JsonNode entries, boolean wide) {
         List<String> fields = List.of("number", "time", "id", "from", "action", "subject", "outcome", "detail");
         List<String> header =
-                new ArrayList<>(List.of("NUMBER", "TIME", "ACTOR", "FROM", "ACTION", "SUBJECT", "OUTCOME", "DETAIL"));
+                new ArrayList<>(List.of("NUMBER", "TIME", "ACTOR", "SOURCE", "ACTION", "SUBJECT", "OUTCOME", "DETAIL"));
         if (wide) {
             header.addAll(List.of("REVISION", "REQUEST", "MANAGER"));
         }
@@ -225,26 +229,29 @@ final class AuditCommand extends ApiCommand {
     /** Implements {@code fabric audit export}. */
     @Command(
             name = "export",
-            description = "Write all entries that the cluster keeps to a file, as JSON lines; each is verified first.",
+            description = "Verify all retained audit entries and write them to a file as JSON Lines.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric audit export audit.jsonl")
     static final class ExportCommand extends ApiCommand {
-        @Parameters(paramLabel = "FILE", description = "Where to; it must not exist yet.")
+        @Parameters(paramLabel = "FILE", description = "Output file. Must not exist.")
         private @Nullable Path file;
 
-        @Option(names = "--nodes", description = "What nodes did by themselves.")
+        @Option(names = "--nodes", description = "Export the separate log of changes that nodes made themselves.")
         private boolean nodeLog;
 
-        @Option(names = "--after", paramLabel = "N", description = "Begin after entry number N.")
+        @Option(
+                names = "--after",
+                paramLabel = "N",
+                description = "Start after entry number N. Default: export all entries.")
         private long after;
 
         @Override
         public Integer call() throws IOException {
             if (file == null) {
-                throw new IllegalStateException("picocli fills this in");
+                throw new IllegalStateException("field was not injected by picocli");
             }
             if (Files.exists(file)) {
-                throw new IOException(file + " exists already; name another file");
+                throw new IOException(file + " already exists; choose another file");
             }
             ByteArrayOutputStream lines = new ByteArrayOutputStream();
             AuditLogReader reader = new AuditLogReader(nodeLog, after);
@@ -252,8 +259,8 @@ final class AuditCommand extends ApiCommand {
             AtomicFiles.write(file, lines.toByteArray());
             AuditEntry newest = reader.verifier().last();
             String message = newest == null
-                    ? "There is no such entry; " + file + " is empty."
-                    : "Wrote entries up to " + newest.number() + " to " + file + "; newest hash "
+                    ? "No matching entries; " + file + " is empty."
+                    : "Wrote entries up to " + newest.number() + " to " + file + "; latest hash "
                             + newest.hash().hex() + ".";
             printer.out().println(message);
             printer.out().flush();

@@ -80,7 +80,7 @@ final class AuditLogReader {
                     line = Json.mapper().readValue(text, ExportLine.class);
                 } catch (JacksonException e) {
                     throw new BrokenChainException(
-                            "line " + lineNumber + " of " + file + " is no entry of an audit chain");
+                            "line " + lineNumber + " of " + file + " is not a valid audit entry");
                 }
                 verifyAndHandle(line, handler);
             }
@@ -90,7 +90,7 @@ final class AuditLogReader {
     private void verifyAndHandle(ExportLine line, LineHandler handler) throws BrokenChainException {
         String error = verifier.check(line.before(), line.entry());
         if (error != null) {
-            throw new BrokenChainException("the audit chain is broken: " + error);
+            throw new BrokenChainException("audit log verification failed: " + error);
         }
         cursor = line.entry().number();
         handler.handle(line);

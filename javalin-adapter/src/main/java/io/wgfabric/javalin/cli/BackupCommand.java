@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
 /** Implements {@code fabric backup}, which downloads an encrypted copy of the cluster state. */
 @Command(
         name = "backup",
-        description = "Write the whole state of the cluster, sealed, to a file, while it goes on.",
+        description = "Write an encrypted backup of the cluster state to a file. The cluster stays online.",
         footerHeading = "%nExamples:%n",
         footer = "  fabric backup fabric-$(date +%%F).backup")
 final class BackupCommand implements Callable<Integer> {
@@ -36,16 +36,16 @@ final class BackupCommand implements Callable<Integer> {
     @Mixin
     private ClientOptions client = new ClientOptions();
 
-    @Parameters(paramLabel = "FILE", description = "Where to; it must not exist yet.")
+    @Parameters(paramLabel = "FILE", description = "Output file. Must not exist.")
     private @Nullable Path file;
 
     @Override
     public Integer call() throws IOException {
         if (spec == null || file == null) {
-            throw new IllegalStateException("picocli fills this in");
+            throw new IllegalStateException("field was not injected by picocli");
         }
         if (Files.exists(file)) {
-            throw new IOException(file + " exists already; name another file");
+            throw new IOException(file + " already exists; choose another file");
         }
         byte[] bytes;
         try (InputStream in = client.open("/v1/backup")) {
@@ -59,8 +59,8 @@ final class BackupCommand implements Callable<Integer> {
         out.println("State digest  " + header.digest().hex());
         out.println("Sealing key   " + header.sealedUnder());
         out.println();
-        out.println("It opens with that key alone. Keep a copy of it apart from the backup: the file sealing.key in the"
-                + " data folder of any manager.");
+        out.println("Restoring this backup requires the sealing key. Copy sealing.key from any"
+                + " manager's data directory and store it separately from the backup.");
         out.flush();
         return 0;
     }
@@ -76,7 +76,7 @@ final class BackupCommand implements Callable<Integer> {
         try {
             return download.get(DOWNLOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
-            throw new IOException("the manager did not send the whole backup; nothing was written, ask again", e);
+            throw new IOException("backup download failed or timed out; nothing was written, try again", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);

@@ -24,7 +24,7 @@ final class ClientOptions {
     private static final String DEFAULT_DATA_DIR = "/var/lib/fabric";
 
     private static final String STALE_WARNING =
-            "fabric: stale: no majority of the managers confirmed this; something newer may" + " have been decided";
+            "fabric: warning: this response may be stale because a quorum of managers did not confirm it";
 
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec spec;
@@ -34,15 +34,15 @@ final class ClientOptions {
     @Option(
             names = "--context",
             paramLabel = "FILE",
-            description = "An operator's file, such as the operator.json of the first manager, or a name of 'fabric"
-                    + " context list' (env FABRIC_CONTEXT).")
+            description = "Operator credential file, e.g. the first manager's operator.json, or a name from"
+                    + " 'fabric context list' (env FABRIC_CONTEXT). Default: the current context.")
     private @Nullable String context;
 
     @Option(
             names = "--data",
             paramLabel = "DIR",
             description =
-                    "The data folder of a manager on this machine (env FABRIC_DATA, else " + DEFAULT_DATA_DIR + ").")
+                    "Data directory of a manager on this host (env FABRIC_DATA). Default: " + DEFAULT_DATA_DIR + ".")
     private @Nullable Path dataDir;
 
     /** The client of the manager process that hosts this command; null if the command runs in its own process. */
@@ -122,8 +122,8 @@ final class ClientOptions {
                 throw new ControlException(
                         e.status(),
                         e.slug(),
-                        "no manager answers at " + String.join(", ", client.managers())
-                                + "; check that they run and that this machine reaches them",
+                        "cannot reach any manager at " + String.join(", ", client.managers())
+                                + "; check that they are running and reachable from this host",
                         e);
             }
             throw e;

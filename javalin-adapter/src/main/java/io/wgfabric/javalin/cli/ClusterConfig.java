@@ -68,7 +68,7 @@ record ClusterConfig(
                         .map(Operator.AccessLevel::parse)
                         .toList()
                         .contains(Operator.AccessLevel.ADMIN)) {
-            throw new IllegalArgumentException("one of the operators must be an admin");
+            throw new IllegalArgumentException("at least one operator must be an admin");
         }
     }
 
@@ -192,7 +192,7 @@ record ClusterConfig(
 
     private static void requireValues(JsonNode value, String path) {
         if (value.isNull()) {
-            throw new IllegalArgumentException(path + " has no value; leave it out, or write [], {} or none");
+            throw new IllegalArgumentException(path + " has no value; omit it, or use [], {} or none");
         }
         value.properties().forEach(field -> requireValues(field.getValue(), path + "[\"" + field.getKey() + "\"]"));
         if (value.isArray()) {

@@ -10,7 +10,7 @@ import tools.jackson.databind.JsonNode;
 /** Implements {@code fabric status}, which prints a summary of the cluster. */
 @Command(
         name = "status",
-        description = "The cluster at a glance, as whichever manager answers sees it.",
+        description = "Show a summary of the cluster, as seen by the manager that responds.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric status", "  fabric status --watch", "  fabric status -o json"})
 final class ClusterStatusCommand extends ApiCommand {
@@ -29,17 +29,15 @@ final class ClusterStatusCommand extends ApiCommand {
         appendField(out, "Cluster", TableCells.text(status, "cluster"));
         appendField(
                 out,
-                "Answered by",
+                "Served by",
                 TableCells.text(status.path("manager"), "name") + ", version " + TableCells.text(status, "version"));
         appendField(out, "Leader", TableCells.text(status.path("leader"), "name"));
         appendField(
                 out,
                 "Revision",
                 TableCells.text(status, "revision")
-                        + (status.path("stale").asBoolean(false)
-                                ? " (stale: no majority of the managers confirmed it)"
-                                : ""));
-        appendField(out, "Level", TableCells.text(status, "level") + upgradeHint(status));
+                        + (status.path("stale").asBoolean(false) ? " (stale: not confirmed by a quorum)" : ""));
+        appendField(out, "Feature level", TableCells.text(status, "level") + upgradeHint(status));
         appendField(out, "Epoch", TableCells.text(status, "epoch"));
         appendField(out, "Sealing key", "generation " + TableCells.text(status, "sealingGeneration"));
         if (status.path("time").has("trouble")) {
@@ -50,7 +48,7 @@ final class ClusterStatusCommand extends ApiCommand {
                 "Digest",
                 TableCells.text(status, "digest")
                         + (status.has("digestRevision")
-                                ? " of revision " + TableCells.text(status, "digestRevision")
+                                ? " at revision " + TableCells.text(status, "digestRevision")
                                 : ""));
         appendField(out, "Pools", TableCells.join(status.path("pools")));
         appendField(
@@ -67,10 +65,10 @@ final class ClusterStatusCommand extends ApiCommand {
             JsonNode raft = status.path("raft");
             appendField(
                     out,
-                    "Log",
+                    "Raft",
                     TableCells.text(raft, "role") + ", term " + TableCells.text(raft, "term") + ", committed "
                             + TableCells.text(raft, "committed") + ", applied " + TableCells.text(raft, "applied"));
-            header.addAll(List.of("VOTE", "SUPPORTS"));
+            header.addAll(List.of("VOTER", "SUPPORTS"));
         }
         TextTable table = TextTable.of(header);
         for (JsonNode manager : TableCells.sortedByName(status.path("managers"))) {
@@ -102,7 +100,9 @@ final class ClusterStatusCommand extends ApiCommand {
                 outdated.add(TableCells.text(manager, "name") + " supports " + maxLevel);
             }
         }
-        return outdated.isEmpty() ? "" : " (" + String.join(", ", outdated) + "; upgrade for level " + highest + ")";
+        return outdated.isEmpty()
+                ? ""
+                : " (" + String.join(", ", outdated) + "; upgrade to reach level " + highest + ")";
     }
 
     private static void appendField(StringBuilder out, String label, String value) {

@@ -76,7 +76,7 @@ final class CommandChannel implements AutoCloseable {
         int type = header.get(0);
         int length = header.getInt(1);
         if (type < 0 || type >= FrameType.values().length || length < 0 || length > 3 * MAX_TEXT_LENGTH) {
-            throw new IOException("this is no frame of a command");
+            throw new IOException("malformed command frame");
         }
         return new Frame(FrameType.values()[type], new String(read(length).array(), StandardCharsets.UTF_8));
     }
@@ -85,7 +85,7 @@ final class CommandChannel implements AutoCloseable {
     String expect(FrameType type) throws IOException {
         Frame frame = receive();
         if (frame.type() != type) {
-            throw new IOException("expected " + type + ", and got " + frame.type());
+            throw new IOException("expected frame " + type + " but received " + frame.type());
         }
         return frame.text();
     }
@@ -94,7 +94,7 @@ final class CommandChannel implements AutoCloseable {
         ByteBuffer bytes = ByteBuffer.allocate(length);
         while (bytes.hasRemaining()) {
             if (socket.read(bytes) < 0) {
-                throw new EOFException("the other end is gone");
+                throw new EOFException("connection closed by the remote process");
             }
         }
         return bytes;

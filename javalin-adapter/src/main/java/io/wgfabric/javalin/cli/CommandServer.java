@@ -79,7 +79,10 @@ final class CommandServer implements AutoCloseable {
                 throw e;
             }
         } catch (IOException | UnsupportedOperationException e) {
-            LOGGER.log(Level.DEBUG, "commands on this machine run by themselves: {0}", e.getMessage());
+            LOGGER.log(
+                    Level.DEBUG,
+                    "Cannot start the command server; CLI commands will run in their own process: {0}",
+                    e.getMessage());
             return () -> {};
         }
     }
@@ -112,7 +115,10 @@ final class CommandServer implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "commands on this machine run by themselves from now on: {0}", e.toString());
+            LOGGER.log(
+                    Level.DEBUG,
+                    "Command server stopped; CLI commands will run in their own process: {0}",
+                    e.toString());
             close();
         }
     }
@@ -132,9 +138,9 @@ final class CommandServer implements AutoCloseable {
             }
         } catch (IOException | ParameterException e) {
             // If the client is still connected, it runs the command itself and reports any error.
-            LOGGER.log(Level.DEBUG, "a command of this machine was not run here: {0}", e.getClass());
+            LOGGER.log(Level.DEBUG, "Did not run a delegated CLI command: {0}", e.getClass());
         } catch (RuntimeException e) {
-            LOGGER.log(Level.WARNING, "a command of this machine failed here", e);
+            LOGGER.log(Level.WARNING, "Delegated CLI command failed", e);
         } finally {
             watchdog.cancel();
             permits.release();
@@ -227,7 +233,7 @@ final class CommandServer implements AutoCloseable {
             listener.close();
             Files.deleteIfExists(socketFile);
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "{0} stays, and nobody listens at it: {1}", socketFile, e.getMessage());
+            LOGGER.log(Level.DEBUG, "Cannot remove stale socket {0}: {1}", socketFile, e.getMessage());
         }
     }
 }

@@ -13,12 +13,12 @@ import picocli.CommandLine.Spec;
 /** Implements {@code fabric completion}, which prints a shell completion script. */
 @Command(
         name = "completion",
-        description = "Print a script that lets a shell complete commands and options.",
+        description = "Print a shell completion script for bash or zsh.",
         footerHeading = "%nExamples:%n",
         footer = {
             "  source <(fabric completion bash)",
             "  fabric completion bash > /etc/bash_completion.d/fabric",
-            "  source <(fabric completion zsh)        as a line of ~/.zshrc",
+            "  source <(fabric completion zsh)        add this line to ~/.zshrc",
         })
 final class CompletionCommand implements Callable<Integer> {
 
@@ -37,14 +37,14 @@ final class CompletionCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
-    @Parameters(paramLabel = "bash|zsh", description = "The shell.")
+    @Parameters(paramLabel = "bash|zsh", description = "Shell to generate the script for.")
     @SuppressWarnings("UnusedVariable") // the script detects the shell at run time
     private Shell shell = Shell.BASH;
 
     @Override
     public Integer call() {
         if (spec == null) {
-            throw new IllegalStateException("picocli fills this in");
+            throw new IllegalStateException("field was not injected by picocli");
         }
         PrintWriter out = spec.commandLine().getOut();
         out.print(NodeNameCompleter.expandPlaceholders(AutoComplete.bash("fabric", FabricCommand.commandLine())));

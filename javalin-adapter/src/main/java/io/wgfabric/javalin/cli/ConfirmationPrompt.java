@@ -18,7 +18,7 @@ final class ConfirmationPrompt {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not ask. Nobody is asked either where there is no terminal.")
+            description = "Skip the confirmation prompt. There is no prompt without a terminal.")
     private boolean yes;
 
     boolean isPreconfirmed() {
@@ -32,14 +32,14 @@ final class ConfirmationPrompt {
             return;
         }
         if (spec == null) {
-            throw new IllegalStateException("picocli fills this in");
+            throw new IllegalStateException("field was not injected by picocli");
         }
         PrintWriter err = spec.commandLine().getErr();
         err.print(question + " [y/N] ");
         err.flush();
         String reply = terminal.readLine().strip().toLowerCase(Locale.ROOT);
         if (!reply.equals("y") && !reply.equals("yes")) {
-            throw new IOException("nothing was changed");
+            throw new IOException("aborted; nothing was changed");
         }
     }
 }

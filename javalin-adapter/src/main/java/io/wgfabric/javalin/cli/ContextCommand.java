@@ -20,13 +20,13 @@ import tools.jackson.databind.node.ObjectNode;
 /** Implements {@code fabric context}, which selects the cluster that other commands target. */
 @Command(
         name = "context",
-        description = "Keep the operator's files of several clusters by name, and choose which one commands are about"
-                + " where none is named. They are in $FABRIC_HOME, or in ~/.config/fabric.",
+        description = "Manage named operator credentials for multiple clusters and select the default"
+                + " one. Contexts are stored in $FABRIC_HOME, or else in ~/.config/fabric.",
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric context add berlin --file operator.json",
             "  fabric context use berlin",
-            "  fabric status --context paris          another one, once",
+            "  fabric status --context paris          use another context for one command",
         })
 @Subcommands({
     ContextCommand.ListCommand.class,
@@ -39,7 +39,7 @@ final class ContextCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List the contexts; a star is beside the one that is used.",
+            description = "List contexts. An asterisk marks the current one.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric context list -o json")
     static final class ListCommand implements Callable<Integer> {
@@ -49,7 +49,7 @@ final class ContextCommand {
         @Override
         public Integer call() throws IOException {
             ArrayNode rows = JsonNodeFactory.instance.arrayNode();
-            TextTable table = new TextTable("USED", "NAME", "CLUSTER", "MANAGERS");
+            TextTable table = new TextTable("CURRENT", "NAME", "CLUSTER", "MANAGERS");
             for (ContextStore.Entry entry : ContextStore.forCurrentUser().list()) {
                 ObjectNode row = rows.addObject().put("name", entry.name()).put("current", entry.isCurrent());
                 String cluster = "-";
@@ -82,7 +82,7 @@ final class ContextCommand {
 
         void println(String line) {
             if (spec == null) {
-                throw new IllegalStateException("picocli fills this in");
+                throw new IllegalStateException("field was not injected by picocli");
             }
             PrintWriter out = spec.commandLine().getOut();
             out.println(line);
@@ -92,35 +92,37 @@ final class ContextCommand {
 
     @Command(
             name = "use",
-            description = "Let commands be about this one where none is named.",
+            description = "Set the current context, which commands use by default.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric context use berlin")
     static final class UseCommand extends ContextSubcommand {
-        @Parameters(paramLabel = "NAME", description = "The context.")
+        @Parameters(paramLabel = "NAME", description = "Context name.")
         private String name = "";
 
         @Override
         public Integer call() throws IOException {
             ContextStore.forCurrentUser().use(name);
-            println("Commands are about " + name + " from now on.");
+            println("Switched to context " + name + ".");
             return 0;
         }
     }
 
     @Command(
             name = "add",
-            description = "Keep a copy of an operator's file under a name; the first one is used from then on.",
+            description = "Save a copy of an operator credential file as a context."
+                    + " The first context becomes the current one.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric context add berlin --file operator.json")
     static final class AddCommand extends ContextSubcommand {
-        @Parameters(paramLabel = "NAME", description = "What to call it: a-z 0-9 . _ -")
+        @Parameters(paramLabel = "NAME", description = "Context name, e.g. berlin. Allowed characters: a-z 0-9 . _ -")
         private String name = "";
 
         @Option(
                 names = "--file",
                 required = true,
                 paramLabel = "FILE",
-                description = "What 'fabric operator create --out' wrote, or the operator.json of the first manager.")
+                description =
+                        "Credential file from 'fabric operator create --out', or the first manager's operator.json.")
         private Path file = Path.of("operator.json");
 
         @Override
@@ -128,8 +130,10 @@ final class ContextCommand {
             ContextStore contexts = ContextStore.forCurrentUser();
             contexts.add(name, file);
             boolean isCurrent = contexts.current().filter(name::equals).isPresent();
-            println("Context " + name + " is kept"
-                    + (isCurrent ? ", and used." : "; 'fabric context use " + name + "' uses it."));
+            println("Added context " + name
+                    + (isCurrent
+                            ? " and switched to it."
+                            : "; run 'fabric context use " + name + "' to switch to it."));
             return 0;
         }
     }
@@ -137,22 +141,22 @@ final class ContextCommand {
     @Command(
             name = "remove",
             aliases = "rm",
-            description = "Forget a context, and erase its copy of the operator's file.",
+            description = "Remove a context and delete its copy of the credential file.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric context remove berlin")
     static final class RemoveCommand extends ContextSubcommand {
         @Mixin
         private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
-        @Parameters(paramLabel = "NAME", description = "The context.")
+        @Parameters(paramLabel = "NAME", description = "Context name.")
         private String name = "";
 
         @Override
         public Integer call() throws IOException {
             var unused = ContextStore.forCurrentUser().require(name);
-            confirmation.require("Erase the credential of context " + name + "?");
+            confirmation.require("Delete the credential of context " + name + "?");
             ContextStore.forCurrentUser().remove(name);
-            println("Context " + name + " is removed.");
+            println("Removed context " + name + ".");
             return 0;
         }
     }

@@ -93,8 +93,8 @@ final class ContextStore {
     void add(String name, Path file) throws IOException {
         Path target = path(validateName(name));
         if (Files.exists(target)) {
-            throw new IOException("there is a context " + name + " already; 'fabric context remove " + name
-                    + "' it, or choose another name");
+            throw new IOException("context " + name + " already exists; run 'fabric context remove " + name
+                    + "' or choose another name");
         }
         OperatorFile operator = OperatorFile.read(file);
         AtomicFiles.createDirectory(directory);
@@ -112,7 +112,7 @@ final class ContextStore {
     Path userCredentialFile(String name) throws IOException {
         Path target = path(validateName(name));
         if (Files.exists(target) && OperatorFile.read(target).signIn() == null) {
-            throw new IOException("context " + name + " has an operator's credential; choose another name with --as");
+            throw new IOException("context " + name + " holds an operator credential; choose another name with --as");
         }
         AtomicFiles.createDirectory(directory);
         return target;
@@ -134,7 +134,7 @@ final class ContextStore {
     Path require(String name) throws IOException {
         Path file = path(validateName(name));
         if (!Files.exists(file)) {
-            throw new IOException("there is no context " + name + "; 'fabric context list' shows which there are");
+            throw new IOException("context " + name + " not found; see 'fabric context list'");
         }
         return file;
     }
@@ -146,7 +146,7 @@ final class ContextStore {
     private static String validateName(String name) {
         if (!name.matches(NAME_PATTERN)) {
             throw new IllegalArgumentException(
-                    "a context's name is 1 to 64 characters of a-z 0-9 . _ -, a letter or digit first");
+                    "context name must be 1 to 64 characters from a-z" + " 0-9 . _ - and start with a letter or digit");
         }
         return name;
     }

@@ -39,7 +39,7 @@ import tools.jackson.databind.JsonNode;
 /** Implements {@code fabric device}, which manages WireGuard clients that run no agent. */
 @Command(
         name = "device",
-        description = "Add phones, laptops and routers, which have WireGuard and no agent.",
+        description = "Manage devices: phones, laptops and routers that run WireGuard without an agent.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric device add phone-1", "  fabric device list"})
 @Subcommands({
@@ -52,7 +52,8 @@ import tools.jackson.databind.JsonNode;
 final class DeviceCommand {
     @Command(
             name = "add",
-            description = "Add a device, and give out its file. The private key is in that file and nowhere else.",
+            description =
+                    "Add a device and print its WireGuard configuration, which holds the only copy of its private key.",
             footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric device add phone-1 --qr",
@@ -60,55 +61,71 @@ final class DeviceCommand {
                 "  fabric device add shop-7 --platform openwrt --route 192.168.7.0/24"
             })
     static final class AddCommand extends ApiCommand {
-        @Parameters(paramLabel = "NAME", description = "Its name in the fabric.")
+        @Parameters(paramLabel = "NAME", description = "Device name, e.g. phone-1.")
         private String name = "";
 
-        @Option(names = "--out", paramLabel = "FILE", description = "Write this new file, and do not print it.")
+        @Option(
+                names = "--out",
+                paramLabel = "FILE",
+                description = "Write the configuration to FILE, which must not exist. Default: standard output.")
         private @Nullable Path outputFile;
 
-        @Option(names = "--qr", description = "Print a QR code; on a terminal that is done unless --out is given.")
+        @Option(
+                names = "--qr",
+                description =
+                        "Print the configuration as a QR code. Default: enabled on a terminal, unless --out is set.")
         private boolean qr;
 
         @Option(
                 names = "--public-key",
                 paramLabel = "KEY",
-                description = "The device has made its own key; the file has none.")
+                description = "Public key of a key pair generated on the device. The configuration"
+                        + " then omits the private key. Default: generate a key pair.")
         private @Nullable String publicKey;
 
         @Option(
                 names = "--exit",
-                description = "All its traffic goes through the gateways, which have to be exit nodes.")
+                description = "Route all of the device's traffic through the gateways, which must be exit nodes.")
         private boolean useExitNode;
 
         @Option(
                 names = "--platform",
                 paramLabel = "NAME",
-                description =
-                        "networkd or openwrt; any, if left out, is for the official apps, wg-quick and NetworkManager.")
+                description = "Configuration format: any, networkd or openwrt. Default: any,"
+                        + " for the official apps, wg-quick and NetworkManager.")
         private Platform platform = Platform.ANY;
 
-        @Option(names = "--tag", paramLabel = "TAG", description = "A tag for access policies; repeatable.")
+        @Option(
+                names = "--tag",
+                paramLabel = "TAG",
+                description = "Tag for use in access policies, e.g. staff. Repeatable.")
         private List<String> tags = List.of();
 
-        @Option(names = "--route", paramLabel = "NETWORK", split = ",", description = "A network behind it.")
+        @Option(
+                names = "--route",
+                paramLabel = "CIDR",
+                split = ",",
+                description = "Subnet to route through the device, e.g. 192.168.7.0/24. Repeatable.")
         private List<String> routes = List.of();
 
-        @Option(names = "--same-site", description = "Another node leads to the same networks; this one stands by.")
+        @Option(
+                names = "--same-site",
+                description = "Make the device a standby router for subnets that another node already routes.")
         private boolean sameSite;
 
         @Option(
                 names = "--ttl",
-                paramLabel = "TIME",
+                paramLabel = "DURATION",
                 converter = TimeFormat.DurationConverter.class,
-                description = "It is removed after 12h, 90d; never if left out.")
+                description = "Remove the device after this duration, e.g. 12h or 90d. Default: never.")
         private @Nullable Duration ttl;
 
         @Override
         public Integer call() throws IOException {
             boolean scannable = publicKey == null && platform == Platform.ANY;
             if (qr && !scannable) {
-                throw new IllegalArgumentException(
-                        "a QR code is a whole file for the official apps; leave out --public-key and --platform");
+                throw new IllegalArgumentException("--qr cannot be combined with --public-key or --platform; a QR"
+                        + " code holds a complete configuration for the official apps");
             }
             List<Path> paths = outputPaths();
             PrivateKey privateKey = PrivateKey.generate(new SecureRandom());
@@ -135,18 +152,18 @@ final class DeviceCommand {
                             + (showQrCode
                                     ? QrImage.of(contents.get(0))
                                             .map(QrImage::text)
-                                            .orElse("# This file is too long for a QR code.\n")
+                                            .orElse("# This configuration is too large for a QR code.\n")
                                     : ""));
-            printer.note("Device " + name + " has " + config.addresses().get(0) + " and connects to "
-                    + config.gateways().endpoint() + " by UDP. "
+            printer.note("Device " + name + " has address " + config.addresses().get(0) + " and connects to "
+                    + config.gateways().endpoint() + " over UDP. "
                     + (outputFile == null
-                            ? "This is the only copy of its file."
-                            : "It needs " + paths.stream().map(Path::toString).collect(Collectors.joining(" and "))
-                                    + "."));
+                            ? "This is the only copy of its configuration."
+                            : "Copy " + paths.stream().map(Path::toString).collect(Collectors.joining(" and "))
+                                    + " to the device."));
             if (outputFile != null
                     && platform == Platform.ANY
                     && !DeviceConfigWriter.isValidFileName(String.valueOf(outputFile.getFileName()))) {
-                printer.note("Some WireGuard programs refuse a file of that name; call it "
+                printer.note("Some WireGuard clients reject this file name; rename the file to "
                         + DeviceConfigWriter.tunnelName(config.name()) + ".conf.");
             }
             return 0;
@@ -167,7 +184,8 @@ final class DeviceCommand {
             if (outputFile == null) {
                 if (extensions.size() > 1) {
                     throw new IllegalArgumentException(
-                            "this platform needs two files; name the first one: --out fabric" + extensions.get(0));
+                            "this platform needs two files; specify the first one, e.g. --out fabric"
+                                    + extensions.get(0));
                 }
                 return List.of();
             }
@@ -180,7 +198,7 @@ final class DeviceCommand {
             for (Path path : paths) {
                 if (Files.exists(path)
                         || !Files.isWritable(path.toAbsolutePath().resolveSibling("."))) {
-                    throw new IOException(path + " exists or cannot be written; choose another --out");
+                    throw new IOException(path + " already exists or is not writable; choose another --out");
                 }
             }
             return paths;
@@ -194,7 +212,7 @@ final class DeviceCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List the devices. 'fabric node' tags, renames and quarantines them.",
+            description = "List devices. Use 'fabric node' to tag, rename or quarantine them.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric device list")
     static final class ListCommand extends ApiCommand {
@@ -203,7 +221,7 @@ final class DeviceCommand {
             JsonNode devices = client.list("/v1/nodes").removeIf(node -> !node.has("device"));
             Instant now = Instant.now();
             TextTable table = new TextTable(
-                    "NAME", "STATUS", "ADDRESS", "GATEWAY", "HANDSHAKE", "RECEIVED/SENT", "FROM", "EXPIRES");
+                    "NAME", "STATUS", "ADDRESS", "GATEWAY", "HANDSHAKE", "RECEIVED/SENT", "ENDPOINT", "EXPIRES");
             for (JsonNode node : TableCells.sortedByName(devices)) {
                 JsonNode state = node.path("device");
                 table.row(
@@ -224,14 +242,14 @@ final class DeviceCommand {
     @Command(
             name = "remove",
             aliases = "rm",
-            description = "Remove a device for good, and revoke the join token that it came with.",
+            description = "Permanently remove a device and revoke the join token that it used.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric device remove phone-1")
     static final class RemoveCommand extends NodeCommand.NodeSubcommand {
-        @Parameters(paramLabel = "DEVICE", description = "Its id or name.")
+        @Parameters(paramLabel = "DEVICE", description = "Device name or ID.")
         private String device = "";
 
-        @Option(names = "--keep-token", description = "Let its join token go on admitting others.")
+        @Option(names = "--keep-token", description = "Do not revoke the device's join token.")
         private boolean keepToken;
 
         @Mixin
@@ -240,19 +258,20 @@ final class DeviceCommand {
         @Override
         public Integer call() throws IOException {
             if (!call("GET", device, "", null).has("device")) {
-                throw new IllegalArgumentException(device + " is no device; use 'fabric node remove'");
+                throw new IllegalArgumentException(device + " is not a device; use 'fabric node remove'");
             }
-            confirmation.require("Remove device " + device + " for good?");
+            confirmation.require("Permanently remove device " + device + "?");
             printer.print(
                     call("DELETE", device, "?keep-token=" + keepToken, null),
-                    () -> "Device " + device + " is removed; its file admits nobody any more.\n");
+                    () -> "Removed device " + device + "; its configuration no longer works.\n");
             return 0;
         }
     }
 
     @Command(
             name = "gateways",
-            description = "Show the hubs that devices connect to, or name them. At first they are the managers.",
+            description = "Show or set the gateways, the hubs that devices connect"
+                    + " to. Initially the managers are the gateways.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric device gateways", "  fabric device gateways gw-1 gw-2 --host vpn.example.org"})
     static final class GatewaysCommand extends ApiCommand {
@@ -260,21 +279,26 @@ final class DeviceCommand {
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
                 arity = "0..*",
-                description = "These, and no others, from now on; 'none' for none.")
+                description = "Nodes that replace the current gateways, or 'none'.")
         private @Nullable List<String> nodes;
 
-        @Option(names = "--host", paramLabel = "HOST", description = "The name or address in new files.")
+        @Option(
+                names = "--host",
+                paramLabel = "HOST",
+                description = "Gateway hostname or IP address for new device configurations, e.g. vpn.example.org.")
         private @Nullable String host;
 
         @Option(
                 names = "--port",
                 paramLabel = "PORT",
-                description = "Their UDP port, 51822 at first. Files with another one work no more.")
+                description =
+                        "UDP port of the gateways, initially 51822. Changing it breaks existing device configurations.")
         private @Nullable Integer port;
 
         @Option(
                 names = "--new-key",
-                description = "Replace a key that was stolen. Every device needs the new public key.")
+                description =
+                        "Replace a compromised gateway key. Every device must be updated with the new public key.")
         private boolean newKey;
 
         @Mixin
@@ -283,7 +307,7 @@ final class DeviceCommand {
         @Override
         public Integer call() throws IOException {
             if (newKey) {
-                confirmation.require("Cut off every device until its file has the new key?");
+                confirmation.require("Disconnect every device until its configuration has the new key?");
             }
             JsonNode gateways = nodes == null && host == null && port == null && !newKey
                     ? client.call("GET", "/v1/gateways", null)
@@ -300,15 +324,16 @@ final class DeviceCommand {
     private static String formatGateways(JsonNode gateways) {
         GatewaySettings shared = decode(gateways, GatewayList.class).shared();
         return shared == null
-                ? "There is no gateway yet; the first device makes the managers gateways.\n"
+                ? "No gateways yet; the managers become gateways when the first device is added.\n"
                 : "Gateways     " + TableCells.join(gateways.path("nodes")) + "\nEndpoint     " + shared.endpoint()
-                        + "\nPublic key   " + shared.key() + "\nName server  "
+                        + "\nPublic key   " + shared.key() + "\nDNS server   "
                         + shared.addresses().get(0) + "\n";
     }
 
     @Command(
             name = "import",
-            description = "Let the gateways take the place of a WireGuard server. Its peers keep their files.",
+            description = "Replace an existing WireGuard server with the gateways. Its"
+                    + " peers become devices and keep their configurations.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric device import /etc/wireguard/wg0.conf --gateway gw-1")
     static final class ImportCommand extends ApiCommand {
@@ -317,45 +342,45 @@ final class DeviceCommand {
         /** The number of peers that fit in one request. */
         private static final int BATCH_SIZE = 150;
 
-        @Parameters(paramLabel = "FILE", description = "The server's file, of wg-quick or wg-easy.")
+        @Parameters(paramLabel = "FILE", description = "The server's wg-quick or wg-easy configuration file.")
         private Path file = Path.of("");
 
         @Option(
                 names = "--gateway",
                 paramLabel = "NODE",
-                description = "A hub that gets the server's traffic; repeatable. The present gateways if left out.")
+                description = "Hub that takes over the server's traffic. Repeatable. Default: the current gateways.")
         private @Nullable List<String> nodes;
 
         @Option(
                 names = "--host",
                 paramLabel = "HOST",
-                description = "The name or address in the files of later devices.")
+                description = "Gateway hostname or IP address for devices added later.")
         private @Nullable String host;
 
         @Option(
                 names = "--no-exit",
-                description = "Go on though the server led to the internet and the gateways do not.")
+                description = "Import even if the server provided internet access and the gateways are not exit nodes.")
         private boolean noExit;
 
         @Override
         public Integer call() throws IOException {
             if (!Files.isRegularFile(file) || Files.size(file) > MAX_BYTES) {
-                throw new IOException(file + " is no file of at most 4 MiB");
+                throw new IOException(file + " must be a regular file of at most 4 MiB");
             }
             WgQuickServerConfig server =
                     WgQuickServerConfig.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
             int count = server.peers().size();
             JsonNode gateways = importBatch(server, 0);
             for (int imported = BATCH_SIZE; imported < count; imported += BATCH_SIZE) {
-                printer.note(imported + " of " + count
-                        + " peers are imported; if the rest fails, the same command goes on from here.");
+                printer.note("Imported " + imported + " of " + count
+                        + " peers. If the import fails, rerun the command to resume.");
                 importBatch(server, imported);
             }
             printer.print(
                     gateways,
-                    () -> formatGateways(gateways) + count
-                            + " peers are devices now. Stop the old server, and let its UDP port " + server.port()
-                            + " reach a gateway.\n");
+                    () -> formatGateways(gateways) + "Imported " + count
+                            + " peers as devices. Stop the old server and forward its UDP port " + server.port()
+                            + " to a gateway.\n");
             return 0;
         }
 

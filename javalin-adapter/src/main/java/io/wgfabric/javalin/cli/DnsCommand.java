@@ -19,7 +19,7 @@ import tools.jackson.databind.JsonNode;
 /** Implements {@code fabric dns}, which manages the cluster's DNS names. */
 @Command(
         name = "dns",
-        description = "List the names by which nodes find each other, and add some of your own.",
+        description = "Manage DNS records, the cluster domain and upstream DNS servers.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric dns list", "  fabric dns add db A 10.120.0.9"})
 @Subcommands({
@@ -41,7 +41,7 @@ final class DnsCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List all names; each is found with and without the domain.",
+            description = "List all DNS names. Each resolves with or without the cluster domain.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric dns list -o json")
     static final class ListCommand extends DnsSubcommand {
@@ -49,21 +49,21 @@ final class DnsCommand {
         public Integer call() throws IOException {
             JsonNode dns = call("GET", "", null);
             printer.print(dns, () -> {
-                TextTable table = new TextTable("NAME", "TYPE", "TARGET", "OF");
+                TextTable table = new TextTable("NAME", "TYPE", "TARGET", "SOURCE");
                 for (JsonNode row : TableCells.sortedByName(dns.path("names"))) {
                     table.row(
                             row.path("name").asString() + "."
                                     + dns.path("domain").asString(),
                             row.path("type").asString(),
                             row.path("target").asString(),
-                            row.path("node").asBoolean() ? "a node" : "a record");
+                            row.path("node").asBoolean() ? "node" : "record");
                 }
                 for (JsonNode upstream : dns.path("upstreams")) {
                     table.row(
                             upstream.path("domain").asString(),
                             "NS",
                             TableCells.join(upstream.path("servers")),
-                            "an upstream");
+                            "upstream");
                 }
                 return table.toString();
             });
@@ -73,17 +73,17 @@ final class DnsCommand {
 
     @Command(
             name = "add",
-            description = "Add a name that no node has. One may have several addresses.",
+            description = "Add a DNS record. The name must not belong to a node, and may have multiple addresses.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric dns add db A 10.120.0.9", "  fabric dns add www CNAME web-1"})
     static final class AddCommand extends DnsSubcommand {
-        @Parameters(index = "0", paramLabel = "NAME", description = "Without the domain.")
+        @Parameters(index = "0", paramLabel = "NAME", description = "Record name without the domain, e.g. db.")
         private String name = "";
 
-        @Parameters(index = "1", paramLabel = "TYPE", description = "A, AAAA or CNAME.")
+        @Parameters(index = "1", paramLabel = "TYPE", description = "Record type: A, AAAA or CNAME.")
         private String type = "";
 
-        @Parameters(index = "2", paramLabel = "TARGET", description = "An address; for a CNAME a node's name.")
+        @Parameters(index = "2", paramLabel = "TARGET", description = "IP address, or a node name for a CNAME.")
         private String target = "";
 
         @Override
@@ -91,10 +91,10 @@ final class DnsCommand {
             DnsRecord record = new DnsRecord(new NodeName(name), target);
             if (!record.type().equals(type.toUpperCase(Locale.ROOT))) {
                 throw new IllegalArgumentException(
-                        target + " makes a record of type " + record.type() + ", not " + type);
+                        "target " + target + " requires a record of type " + record.type() + ", not " + type);
             }
             JsonNode dns = call("POST", "/records", new ApiRequests.AddDnsRecordRequest(record.name(), target));
-            printer.print(dns, () -> qualifiedName(name, dns) + " is " + target + " on all nodes.\n");
+            printer.print(dns, () -> qualifiedName(name, dns) + " resolves to " + target + " on all nodes.\n");
             return 0;
         }
     }
@@ -106,28 +106,31 @@ final class DnsCommand {
     @Command(
             name = "remove",
             aliases = "rm",
-            description = "Drop a name that was added, with all its addresses.",
+            description = "Remove all DNS records with the given name.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric dns remove db")
     static final class RemoveCommand extends DnsSubcommand {
-        @Parameters(paramLabel = "NAME", description = "Without the domain.")
+        @Parameters(paramLabel = "NAME", description = "Record name without the domain, e.g. db.")
         private String name = "";
 
         @Override
         public Integer call() throws IOException {
             JsonNode dns = call("DELETE", "/records/" + encode(name), null);
-            printer.print(dns, () -> qualifiedName(name, dns) + " is no name any more.\n");
+            printer.print(dns, () -> "Removed " + qualifiedName(name, dns) + ".\n");
             return 0;
         }
     }
 
     @Command(
             name = "domain",
-            description = "Show the domain behind each name, or set another one.",
+            description = "Show or set the cluster's DNS domain.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric dns domain", "  fabric dns domain corp.example"})
     static final class DomainCommand extends DnsSubcommand {
-        @Parameters(arity = "0..1", paramLabel = "DOMAIN", description = "From now on.")
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "DOMAIN",
+                description = "New domain, e.g. corp.example. Omit it to show the current one.")
         private List<String> domain = List.of();
 
         @Override
@@ -142,21 +145,22 @@ final class DnsCommand {
 
     @Command(
             name = "upstream",
-            description = "Let nodes ask the name servers of a private domain for its names.",
+            description = "Forward DNS queries for a private domain to specific servers (split DNS).",
             footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric dns upstream corp.example 10.3.1.53 10.3.1.54:5353",
                 "  fabric dns upstream corp.example none"
             })
     static final class UpstreamCommand extends DnsSubcommand {
-        @Parameters(index = "0", paramLabel = "DOMAIN", description = "The private domain.")
+        @Parameters(index = "0", paramLabel = "DOMAIN", description = "Private domain, e.g. corp.example.")
         private String domain = "";
 
         @Parameters(
                 index = "1..*",
                 arity = "1..*",
                 paramLabel = "SERVER",
-                description = "ADDRESS[:PORT], at most three; or none.")
+                description =
+                        "Up to three DNS servers as ADDRESS[:PORT], or 'none' to stop forwarding. Default port: 53.")
         private List<String> servers = List.of();
 
         @Override
@@ -168,8 +172,8 @@ final class DnsCommand {
                             : new Endpoint(Address.parse(server), 53))
                     .toList();
             JsonNode dns = call("PUT", "/upstreams", new DnsSettings.Upstream(domain, parsed));
-            String resolvers = parsed.isEmpty() ? "their own name servers" : String.join(", ", servers);
-            printer.print(dns, () -> "Nodes ask " + resolvers + " for the names in " + domain + ".\n");
+            String resolvers = parsed.isEmpty() ? "their default DNS servers" : String.join(", ", servers);
+            printer.print(dns, () -> "Nodes now resolve " + domain + " through " + resolvers + ".\n");
             return 0;
         }
     }

@@ -19,14 +19,14 @@ import tools.jackson.databind.node.JsonNodeFactory;
 /** Implements {@code fabric doctor}, which runs diagnostics and prints the findings. */
 @Command(
         name = "doctor",
-        description = "Look for what is wrong with this machine, the node on it and the managers that it knows, and say"
-                + " how to mend it. Nothing is changed. Exit status 1 if something failed; a warning is no failure.",
+        description = "Diagnose this host, its node and the managers that it knows, and suggest fixes. Changes"
+                + " nothing. Exits with status 1 if a check fails; warnings do not count.",
         footerHeading = "%nExamples:%n",
         footer = {
-            "  fabric doctor                          also where no node has joined yet",
+            "  fabric doctor                          works before joining, too",
             "  fabric doctor --data /srv/fabric -o json",
-            "  fabric doctor web-1 db-1               why these two do not meet",
-            "  fabric doctor --context operator.json  the managers alone, where no node is",
+            "  fabric doctor web-1 db-1               check connectivity between two nodes",
+            "  fabric doctor --context operator.json  check managers from a workstation",
         })
 final class DoctorCommand implements Callable<Integer> {
     private static final int MAX_WIDTH = 80;
@@ -40,13 +40,13 @@ final class DoctorCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..2",
             paramLabel = "NODE",
-            description = "Two nodes by name or id: look at how they reach each other, and at nothing else.")
+            description = "Two node names or IDs. Checks only the connectivity between them.")
     private List<String> pair = List.of();
 
     @Override
     public Integer call() throws IOException {
         if (pair.size() == 1) {
-            throw new IOException("a pair has two nodes: fabric doctor " + pair.get(0) + " OTHER");
+            throw new IOException("specify two nodes: fabric doctor " + pair.get(0) + " OTHER");
         }
         List<Finding> findings = pair.isEmpty()
                 ? Doctor.diagnose(
@@ -74,7 +74,7 @@ final class DoctorCommand implements Callable<Integer> {
     }
 
     static String format(List<Finding> findings) {
-        TextTable table = new TextTable("CHECK", "RESULT", "WHAT TO DO").withMaxWidth(MAX_WIDTH);
+        TextTable table = new TextTable("CHECK", "RESULT", "DETAILS").withMaxWidth(MAX_WIDTH);
         // Checks run from the host outward, so the first failure is the likely cause of the others.
         Comparator<Finding> worstFirst = Comparator.comparing(Finding::severity).reversed();
         for (Finding finding : findings.stream().sorted(worstFirst).toList()) {
@@ -90,7 +90,7 @@ final class DoctorCommand implements Callable<Integer> {
         long failures = count(findings, Severity.FAILED);
         long warnings = count(findings, Severity.WARNING);
         String summary =
-                failures + warnings == 0 ? "Nothing is wrong." : failures + " failed, " + warnings + " to look at.";
+                failures + warnings == 0 ? "No problems found." : failures + " failed, " + warnings + " with warnings.";
         return table + "\n" + summary + "\n";
     }
 

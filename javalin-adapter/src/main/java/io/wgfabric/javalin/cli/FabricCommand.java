@@ -30,8 +30,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
         sortOptions = false,
         usageHelpAutoWidth = true,
         synopsisSubcommandLabel = "COMMAND",
-        description =
-                "A WireGuard network that manages itself: replicated managers, join tokens, signed configuration.")
+        description = "A self-managing WireGuard network with replicated managers,"
+                + " join tokens and signed configuration.")
 @Subcommands({
     ServerCommand.class,
     TokenCommand.class,
@@ -61,12 +61,12 @@ public final class FabricCommand {
     static final String ERROR_PREFIX = "fabric: ";
 
     private static final String[] EXAMPLES = {
-        "  fabric server init                     found a cluster on this machine",
-        "  fabric server join --token TOKEN       add this machine as a manager",
-        "  fabric peer join --token TOKEN         add this machine as a peer",
-        "  fabric token create --role peer        admit one more peer",
-        "  fabric status                          the cluster at a glance",
-        "  fabric doctor                          what is wrong, and how to mend it",
+        "  fabric server init                     create a cluster on this host",
+        "  fabric server join --token TOKEN       add this host as a manager",
+        "  fabric peer join --token TOKEN         add this host as a peer",
+        "  fabric token create --role peer        create a join token for one peer",
+        "  fabric status                          show the cluster status",
+        "  fabric doctor                          diagnose problems and suggest fixes",
     };
 
     /** Supplies the version, which is read only on demand. */
@@ -77,7 +77,10 @@ public final class FabricCommand {
         }
     }
 
-    @Option(names = "--verbose", scope = ScopeType.INHERIT, description = "Log more, and show stack traces of errors.")
+    @Option(
+            names = "--verbose",
+            scope = ScopeType.INHERIT,
+            description = "Enable debug logging and print stack traces for errors.")
     private boolean verbose;
 
     private FabricCommand() {}

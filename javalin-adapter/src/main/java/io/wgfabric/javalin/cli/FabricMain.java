@@ -98,9 +98,8 @@ public final class FabricMain {
             }
             print(
                     System.err,
-                    FabricCommand.ERROR_PREFIX
-                            + "the node of this machine stopped while it ran this command; look whether it"
-                            + " took effect before you repeat it\n");
+                    FabricCommand.ERROR_PREFIX + "the local node stopped while running this command;"
+                            + " check whether it took effect before retrying\n");
             return 1;
         }
     }

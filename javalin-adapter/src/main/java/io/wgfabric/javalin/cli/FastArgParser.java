@@ -21,7 +21,7 @@ final class FastArgParser {
             String[] option = iterator.next().split("=", 2);
             String value = option.length == 2 ? option[1] : iterator.hasNext() ? iterator.next() : "";
             if (options.put(option[0], requireLiteral(value)) != null) {
-                throw new IllegalArgumentException("an option is repeated");
+                throw new IllegalArgumentException("duplicate option");
             }
         }
     }
@@ -29,7 +29,7 @@ final class FastArgParser {
     /** Rejects a value that picocli would treat as an option or an argument file. */
     private static String requireLiteral(String value) {
         if (value.isEmpty() || value.startsWith("-") || value.startsWith("@")) {
-            throw new IllegalArgumentException("an option has no plain value");
+            throw new IllegalArgumentException("option value is missing or not a literal");
         }
         return value;
     }

@@ -19,7 +19,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** Implements {@code fabric ipam}, which manages address pools and reservations. */
 @Command(
         name = "ipam",
-        description = "List the address pools and what their addresses are used for, and change that.",
+        description = "Manage IP address pools and reservations.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric ipam list", "  fabric ipam reserve 10.120.0.9 --for db-1"})
 @Subcommands({
@@ -44,7 +44,7 @@ final class IpamCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List the pools, the addresses in use, and when those that came back are free again.",
+            description = "List address pools, and the addresses that are leased, reserved or in cool-down.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric ipam list -o json")
     static final class ListCommand extends IpamSubcommand {
@@ -58,7 +58,7 @@ final class IpamCommand {
         }
 
         private static String table(JsonNode ipam) {
-            TextTable pools = new TextTable("POOL", "SIZE", "LEASED", "RESERVED", "RESTING");
+            TextTable pools = new TextTable("POOL", "SIZE", "LEASED", "RESERVED", "COOLDOWN");
             for (JsonNode pool : ipam.path("pools")) {
                 pools.row(
                         pool.path("pool").asString(),
@@ -68,7 +68,7 @@ final class IpamCommand {
                         pool.path("resting").asString());
             }
             Instant now = Instant.now();
-            TextTable addresses = new TextTable("ADDRESS", "STATE", "NODE", "FOR", "FREE");
+            TextTable addresses = new TextTable("ADDRESS", "STATE", "NODE", "RESERVED FOR", "AVAILABLE");
             for (JsonNode row : ipam.path("addresses")) {
                 addresses.row(
                         row.path("address").asString(),
@@ -85,60 +85,64 @@ final class IpamCommand {
 
     @Command(
             name = "reserve",
-            description = "Keep an address for one node: the one that has it, or the next of that name to join.",
+            description = "Reserve an address for a node: its current holder, or the next node to join with that name.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric ipam reserve 10.120.0.9 --for db-1")
     static final class ReserveCommand extends IpamSubcommand {
         @Parameters(
                 paramLabel = "IP",
                 converter = TokenCommand.AddressConverter.class,
-                description = "An address of a pool.")
+                description = "IP address in one of the pools.")
         private Address address = Address.parse("0.0.0.0");
 
-        @Option(names = "--for", required = true, paramLabel = "NAME", description = "The node's name.")
+        @Option(
+                names = "--for",
+                required = true,
+                paramLabel = "NAME",
+                description = "Name of the node to reserve the address for.")
         private String name = "";
 
         @Override
         public Integer call() throws IOException {
             NodeName node = new NodeName(name);
             JsonNode row = call("POST", "reservations", new ApiRequests.ReserveAddressRequest(address, node));
-            printer.print(row, () -> "Address " + address + " is reserved for node " + node + ".\n");
+            printer.print(row, () -> "Reserved address " + address + " for node " + node + ".\n");
             return 0;
         }
     }
 
     @Command(
             name = "release",
-            description = "Drop an address's reservation; if it has none, end its rest before its time.",
+            description = "Remove an address reservation, or end the cool-down of an unreserved address early.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric ipam release 10.120.0.9")
     static final class ReleaseCommand extends IpamSubcommand {
         @Parameters(
                 paramLabel = "IP",
                 converter = TokenCommand.AddressConverter.class,
-                description = "An address of a pool.")
+                description = "IP address in one of the pools.")
         private Address address = Address.parse("0.0.0.0");
 
         @Override
         public Integer call() throws IOException {
             JsonNode row = call("DELETE", "addresses/" + encode(address.toString()), null);
             printer.print(
-                    row,
-                    () -> "Address " + address + " is released; it is " + TableCells.text(row, "state") + " now.\n");
+                    row, () -> "Released address " + address + "; it is now " + TableCells.text(row, "state") + ".\n");
             return 0;
         }
     }
 
     @Command(
             name = "add-pool",
-            description = "Let nodes have addresses of one more prefix, once those before it are used up.",
+            description = "Add an address pool. It is used once the earlier pools are exhausted.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric ipam add-pool 100.65.0.0/16")
     static final class AddPoolCommand extends IpamSubcommand {
         @Parameters(
                 paramLabel = "CIDR",
                 converter = PoolOptions.PrefixConverter.class,
-                description = "Of 10/8, 172.16/12, 192.168/16, 100.64/10 or fd00::/8; it overlaps with no other.")
+                description = "Prefix within 10/8, 172.16/12, 192.168/16, 100.64/10"
+                        + " or fd00::/8. Must not overlap another pool.")
         private @Nullable Prefix pool;
 
         @Override
@@ -146,7 +150,7 @@ final class IpamCommand {
             JsonNode response = call("POST", "pools", new ApiRequests.AddPoolRequest(pool));
             printer.print(
                     response,
-                    () -> "Pool " + pool + " is added; it has "
+                    () -> "Added pool " + pool + " with "
                             + response.path("size").asString() + " addresses.\n");
             return 0;
         }

@@ -14,7 +14,7 @@ import tools.jackson.databind.JsonNode;
 /** Implements {@code fabric key}, which manages the cluster's signing keys. */
 @Command(
         name = "key",
-        description = "List and rotate the keys that sign join tokens, configurations and certificates.",
+        description = "List and rotate the keys that sign join tokens, netmaps and certificates.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric key list", "  fabric key rotate token"})
 @Subcommands({KeyCommand.ListCommand.class, KeyCommand.RotateCommand.class, KeyCommand.RetireCommand.class})
@@ -34,7 +34,7 @@ final class KeyCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List the signing keys and how far their rotation is.",
+            description = "List the signing keys and their rotation state.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric key list")
     static final class ListCommand extends ApiCommand {
@@ -48,14 +48,14 @@ final class KeyCommand {
 
     @Command(
             name = "rotate",
-            description = "Begin to sign with a new key; the old one is retired when nothing depends on it any more.",
+            description = "Rotate a signing key. The old key is retired once nothing depends on it.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric key rotate token", "  fabric key rotate config", "  fabric key rotate authority"})
     static final class RotateCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "KEY",
                 converter = SigningKeyConverter.class,
-                description = "token, config or authority.")
+                description = "Key to rotate: token (join tokens), config (netmaps) or authority (the CA).")
         private SigningKeyType key = SigningKeyType.TOKEN;
 
         @Override
@@ -63,23 +63,23 @@ final class KeyCommand {
             JsonNode row = client.call("POST", "/v1/signing-keys/" + key.text() + "/rotate", null);
             printer.print(
                     row,
-                    () -> "Key " + row.path("newest").asInt()
-                            + " is known now and signs in a few seconds; see 'fabric key" + " list'.\n");
+                    () -> "Published key " + row.path("newest").asInt()
+                            + "; it becomes active in a few seconds. See 'fabric key list'.\n");
             return 0;
         }
     }
 
     @Command(
             name = "retire",
-            description = "Believe nothing any more that the old key of a rotation signed, at once. With --yes also if"
-                    + " nodes that still have a certificate of the old authority are shut out.",
+            description = "Immediately stop trusting the old key of a rotation. With --yes, proceed even"
+                    + " if this locks out nodes that still have a certificate from the old CA.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric key retire token", "  fabric key retire authority --yes"})
     static final class RetireCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "KEY",
                 converter = SigningKeyConverter.class,
-                description = "token, config or authority.")
+                description = "Key to retire: token (join tokens), config (netmaps) or authority (the CA).")
         private SigningKeyType key = SigningKeyType.TOKEN;
 
         @Mixin
@@ -98,21 +98,20 @@ final class KeyCommand {
                     : 0;
             if (outdatedNodes > 0 && !confirmation.isPreconfirmed()) {
                 throw new IOException(
-                        "nodes that are not known to have a certificate of the new authority, and would have"
-                                + " to join again: " + outdatedNodes
-                                + "; wait until 'fabric key list' shows 0 of them, or repeat this with --yes");
+                        outdatedNodes + " node(s) may not have a certificate from the new CA and would have to rejoin;"
+                                + " wait until 'fabric key list' shows no outdated nodes, or rerun with --yes");
             }
-            confirmation.require("Believe nothing any more that the old " + key.text() + " key signed?");
+            confirmation.require("Stop trusting everything signed by the old " + key.text() + " key?");
             JsonNode row = client.call(
                     "POST", "/v1/signing-keys/" + key.text() + "/retire", new ApiRequests.RetireKeyRequest(oldest));
-            printer.print(row, () -> "Only key " + row.path("used").asInt() + " is believed.\n");
+            printer.print(row, () -> "Only key " + row.path("used").asInt() + " is trusted now.\n");
             return 0;
         }
     }
 
     private static String table(JsonNode keys) {
         Instant now = Instant.now();
-        TextTable table = new TextTable("KEY", "STATE", "USED", "OLDEST", "NEWEST", "SINCE", "BEHIND");
+        TextTable table = new TextTable("KEY", "STATE", "ACTIVE", "OLDEST", "NEWEST", "SINCE", "OUTDATED NODES");
         for (JsonNode key : keys) {
             table.row(
                     key.path("key").asString(),

@@ -22,7 +22,8 @@ final class LogOptions {
             names = "--log-format",
             paramLabel = "text|json",
             defaultValue = "${env:FABRIC_LOG_FORMAT:-text}",
-            description = "A line of text, or a JSON object a line (env FABRIC_LOG_FORMAT); text if left out.")
+            description =
+                    "Log format: text, or json for one JSON object per line (env FABRIC_LOG_FORMAT). Default: text.")
     private LogFormat format = LogFormat.TEXT;
 
     void readOptions(FastArgParser parser) {

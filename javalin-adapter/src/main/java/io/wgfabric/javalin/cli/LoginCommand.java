@@ -34,12 +34,12 @@ import tools.jackson.databind.JsonNode;
  */
 @Command(
         name = "login",
-        description = "Sign this terminal in at the cluster's identity provider. With an operator's credential instead:"
-                + " print a link that opens the web page, on a phone too.",
+        description = "Sign in through the cluster's identity provider. With an operator credential,"
+                + " print a one-time sign-in link for the web UI instead.",
         footerHeading = "%nExamples:%n",
         footer = {
-            "  fabric operator login --manager HOST --pin PIN    as the web page shows it",
-            "  fabric operator login                             again; or the link",
+            "  fabric operator login --manager HOST --pin PIN    copy this from the web UI",
+            "  fabric operator login                             renew, or get a link",
         })
 final class LoginCommand implements Callable<Integer> {
     private static final Pattern PIN_PATTERN = Pattern.compile("(c-[0-9a-v]{13})\\.([0-9a-f]{64})");
@@ -56,13 +56,11 @@ final class LoginCommand implements Callable<Integer> {
     @Option(
             names = "--pin",
             paramLabel = "PIN",
-            description = "The cluster's id and its authority's hash, by which a manager is believed.")
+            description =
+                    "Cluster ID and CA fingerprint, used to verify the manager. Shown on the web UI's sign-in page.")
     private @Nullable String pin;
 
-    @Option(
-            names = "--as",
-            paramLabel = "NAME",
-            description = "The name of the new context; the cluster's id if left out.")
+    @Option(names = "--as", paramLabel = "NAME", description = "Name of the new context. Default: the cluster ID.")
     private @Nullable String contextName;
 
     @Override
@@ -84,7 +82,8 @@ final class LoginCommand implements Callable<Integer> {
     private void signInWithPin(String pinText) throws IOException, InterruptedException {
         Matcher matcher = PIN_PATTERN.matcher(pinText);
         if (!matcher.matches() || managerOption.addressStrings().isEmpty()) {
-            throw new IllegalArgumentException("copy the line with --manager and --pin from the page's sign-in");
+            throw new IllegalArgumentException(
+                    "invalid --pin or missing --manager; copy the command from the web UI's sign-in page");
         }
         ClusterId cluster = new ClusterId(matcher.group(1));
         String context = contextName == null ? cluster.text() : contextName;
@@ -103,7 +102,8 @@ final class LoginCommand implements Callable<Integer> {
         IdentityProviderInfo provider =
                 client.call("GET", "/v1/sign-in", null, SignInOptions.class).provider();
         if (provider == null) {
-            throw new IOException("this cluster has no identity provider; ask an admin for an operator's file");
+            throw new IOException(
+                    "this cluster has no identity provider; request an operator credential file from an admin");
         }
         return provider;
     }
@@ -114,8 +114,8 @@ final class LoginCommand implements Callable<Integer> {
         OpenIdClient.Tokens tokens = OpenIdClient.discover(provider.issuer(), provider.client())
                 .signInDevice(
                         provider.scopes(),
-                        (verificationUrl, code) -> printer.progress(
-                                "Open " + verificationUrl + " in any browser; the code is " + code + ". Waiting."));
+                        (verificationUrl, code) -> printer.progress("Open " + verificationUrl
+                                + " in a browser and enter the code " + code + ". Waiting for sign-in."));
         OperatorFile signedIn = new OperatorFile(
                 base.cluster(),
                 base.managers(),
@@ -126,8 +126,7 @@ final class LoginCommand implements Callable<Integer> {
         ApiResponses.SessionInfo session =
                 ManagerClients.forOperator(signedIn).call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));
-        printer.printValue(
-                session, () -> "Signed in as " + session.name() + ", with access " + session.access() + ".\n");
+        printer.printValue(session, () -> "Signed in as " + session.name() + " with role " + session.access() + ".\n");
     }
 
     private void printLink() throws IOException {
@@ -137,8 +136,7 @@ final class LoginCommand implements Callable<Integer> {
                 response,
                 () -> (Terminal.isStdoutTty()
                                 ? QrImage.of(link).map(QrImage::text).orElse("")
-                                : "")
-                        + "This link opens the web page as you, once, until "
+                                : "") + "This one-time link signs you in to the web UI. It expires at "
                         + response.path("expires").asString() + ":\n\n    " + link + "\n");
     }
 }

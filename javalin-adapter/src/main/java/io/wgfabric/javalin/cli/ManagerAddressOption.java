@@ -13,8 +13,8 @@ final class ManagerAddressOption {
             paramLabel = "HOST[:PORT]",
             split = ",",
             defaultValue = "${env:FABRIC_MANAGER}",
-            description = "Where a manager's REST interface is now, whatever else is known here; may be repeated (env"
-                    + " FABRIC_MANAGER, with commas between several). It must prove to be of the cluster all the same.")
+            description = "API address of a manager, e.g. m1.example.net:7443. Overrides known addresses; the manager's"
+                    + " certificate is still verified. Repeatable (env FABRIC_MANAGER, comma-separated).")
     private @Nullable List<String> managers;
 
     @SuppressWarnings("StringSplitter") // like picocli, ignores a trailing comma

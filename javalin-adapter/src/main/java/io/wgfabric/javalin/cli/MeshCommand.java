@@ -14,7 +14,7 @@ import tools.jackson.databind.JsonNode;
 /** Implements {@code fabric mesh}, which manages cluster-wide mesh settings. */
 @Command(
         name = "mesh",
-        description = "Show and change the topology, how often keys are rotated unasked, and pre-shared keys.",
+        description = "Manage mesh settings: topology, automatic key rotation and pre-shared keys.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric mesh show", "  fabric mesh set --rotate-every 30d"})
 @Subcommands({MeshCommand.ShowCommand.class, MeshCommand.SetCommand.class})
@@ -52,14 +52,14 @@ final class MeshCommand {
             return switch (text) {
                 case "on" -> Toggle.ON;
                 case "off" -> Toggle.OFF;
-                default -> throw new TypeConversionException("it is on or off");
+                default -> throw new TypeConversionException("must be 'on' or 'off'");
             };
         }
     }
 
     @Command(
             name = "show",
-            description = "Show the topology, its hubs, how often keys are rotated unasked, and pre-shared keys.",
+            description = "Show the topology, hubs, key rotation interval and pre-shared key setting.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric mesh show -o json")
     static final class ShowCommand extends ApiCommand {
@@ -73,34 +73,36 @@ final class MeshCommand {
 
     @Command(
             name = "set",
-            description = "Change it; what is left out stays as it is. Tunnels that both sides keep are not touched.",
+            description = "Change mesh settings. Omitted settings are unchanged, and tunnels"
+                    + " that remain in the topology are not interrupted.",
             footerHeading = "%nExamples:%n",
             footer = {
-                "  fabric mesh set --topology hub         peers talk through the hubs",
-                "  fabric mesh set --rotate-every 30d     each node gets new keys once a month",
+                "  fabric mesh set --topology hub         route peer traffic through the hubs",
+                "  fabric mesh set --rotate-every 30d     rotate node keys monthly",
                 "  fabric mesh set --rotate-every never",
-                "  fabric mesh set --pre-shared-keys on   as nodes get new keys",
+                "  fabric mesh set --pre-shared-keys on   takes effect as node keys rotate",
             })
     static final class SetCommand extends ApiCommand {
         @Option(
                 names = "--topology",
                 paramLabel = "mesh|hub",
                 converter = TopologyConverter.class,
-                description = "Who has a tunnel with whom: each with each, or all with the hubs.")
+                description = "Topology: mesh (a tunnel between every pair of nodes) or hub (hub-and-spoke).")
         private @Nullable Topology topology;
 
         @Option(
                 names = "--rotate-every",
-                paramLabel = "TIME",
+                paramLabel = "DURATION",
                 converter = RotationIntervalConverter.class,
-                description = "Rotate the keys of a node once they are so old, such as 12h or 30d; or never.")
+                description = "Interval for automatic WireGuard key rotation, e.g. 12h or 30d, or 'never'.")
         private @Nullable Duration rotateEvery;
 
         @Option(
                 names = "--pre-shared-keys",
                 paramLabel = "on|off",
                 converter = ToggleConverter.class,
-                description = "Give each pair a pre-shared key, too. Every agent has to be of this version or newer.")
+                description =
+                        "Add a pre-shared key (PSK) to every tunnel. Requires all agents to run this version or newer.")
         private @Nullable Toggle presharedKeys;
 
         @Override
@@ -130,15 +132,12 @@ final class MeshCommand {
     private static String format(JsonNode mesh) {
         JsonNode seconds = mesh.path("rotateEverySeconds");
         long pendingNodes = mesh.path("toBeRotated").asLong();
-        return "Topology      " + mesh.path("topology").asString() + '\n'
-                + "Hubs          " + TableCells.join(mesh.path("hubs")) + '\n'
-                + "Keys rotated  "
+        return "Topology      " + mesh.path("topology").asString() + '\n' + "Hubs          "
+                + TableCells.join(mesh.path("hubs")) + '\n' + "Key rotation  "
                 + (seconds.isMissingNode()
-                        ? "when asked for"
-                        : "after " + TimeFormat.formatDuration(Duration.ofSeconds(seconds.asLong())))
-                + '\n'
-                + "Pre-shared    " + (mesh.path("presharedKeys").asBoolean() ? "on" : "off")
-                + (pendingNodes == 0 ? "" : ", " + pendingNodes + " nodes have yet to get keys for it")
-                + '\n';
+                        ? "on demand"
+                        : "every " + TimeFormat.formatDuration(Duration.ofSeconds(seconds.asLong())))
+                + '\n' + "PSKs          " + (mesh.path("presharedKeys").asBoolean() ? "on" : "off")
+                + (pendingNodes == 0 ? "" : ", " + pendingNodes + " nodes pending key rotation") + '\n';
     }
 }

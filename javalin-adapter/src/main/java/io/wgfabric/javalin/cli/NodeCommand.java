@@ -33,10 +33,10 @@ import tools.jackson.databind.node.JsonNodeFactory;
 /** Implements {@code fabric node}, which lists and manages the cluster's nodes. */
 @Command(
         name = "node",
-        description = "List the nodes of the cluster and act on them.",
+        description = "List and manage the nodes of the cluster.",
         footerHeading = "%nExamples:%n",
         footer = {
-            "  fabric node list                       who is there",
+            "  fabric node list",
             "  fabric node quarantine web-1 --reason \"laptop lost\"",
         })
 @Subcommands({
@@ -76,12 +76,12 @@ final class NodeCommand {
         @Mixin
         private WatchOption watchOption = new WatchOption();
 
-        @Option(names = "--all", description = "Also those that were removed in the last 30 days.")
+        @Option(names = "--all", description = "Include nodes removed in the last 30 days.")
         private boolean all;
 
         @Option(
                 names = {"-q", "--quiet"},
-                description = "Only the names, one in each line.")
+                description = "Print only node names, one per line.")
         private boolean quiet;
 
         @Override
@@ -101,14 +101,14 @@ final class NodeCommand {
 
     @Command(
             name = "show",
-            description = "Show all that is known of one node.",
+            description = "Show the details of a node.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node show web-1", "  fabric node show web-1 -o json"})
     static final class ShowCommand extends NodeSubcommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
-                description = "Its id or name.")
+                description = "Node name or ID.")
         private String node = "";
 
         @Override
@@ -121,47 +121,51 @@ final class NodeCommand {
 
     @Command(
             name = "approve",
-            description = "Let a node in that waits for approval.",
+            description = "Approve a pending node.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric node approve web-1")
     static final class ApproveCommand extends NodeSubcommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
-                description = "Its id or name.")
+                description = "Node name or ID.")
         private String node = "";
 
         @Override
         public Integer call() throws IOException {
             JsonNode row = call("POST", node, "/approve", null);
-            printer.print(row, () -> "Node " + name(row) + " is approved.\n");
+            printer.print(row, () -> "Approved node " + name(row) + ".\n");
             return 0;
         }
     }
 
     @Command(
             name = "quarantine",
-            description = "Cut a node off: its key goes from every other node's interface.",
+            description = "Isolate a node by removing its key from every other node's WireGuard configuration.",
             footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric node quarantine web-1 --reason \"laptop lost\"",
-                "  fabric node quarantine web-1 --reason \"odd traffic\" --for 2h",
+                "  fabric node quarantine web-1 --reason \"suspicious traffic\" --for 2h",
             })
     static final class QuarantineCommand extends NodeSubcommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
-                description = "Its id or name.")
+                description = "Node name or ID.")
         private String node = "";
 
-        @Option(names = "--reason", required = true, paramLabel = "TEXT", description = "Why, for the others.")
+        @Option(
+                names = "--reason",
+                required = true,
+                paramLabel = "TEXT",
+                description = "Reason for the quarantine, shown to other operators.")
         private String reason = "";
 
         @Option(
                 names = "--for",
-                paramLabel = "TIME",
+                paramLabel = "DURATION",
                 converter = TimeFormat.DurationConverter.class,
-                description = "It ends by itself after 90s, 15m, 2h, 7d; only by 'fabric node release' if left out.")
+                description = "Quarantine duration, e.g. 15m or 7d. Default: until 'fabric node release'.")
         private @Nullable Duration duration;
 
         @Override
@@ -171,41 +175,41 @@ final class NodeCommand {
             JsonNode row = call("POST", node, "/quarantine", body);
             String until =
                     duration == null ? "" : " until " + row.path("statusUntil").asString();
-            printer.print(row, () -> "Node " + name(row) + " is quarantined" + until + ": " + reason + "\n");
+            printer.print(row, () -> "Quarantined node " + name(row) + until + ": " + reason + "\n");
             return 0;
         }
     }
 
     @Command(
             name = "release",
-            description = "End a node's quarantine.",
+            description = "Release a node from quarantine.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric node release web-1")
     static final class ReleaseCommand extends NodeSubcommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
-                description = "Its id or name.")
+                description = "Node name or ID.")
         private String node = "";
 
         @Override
         public Integer call() throws IOException {
             JsonNode row = call("POST", node, "/release", null);
-            printer.print(row, () -> "Node " + name(row) + " is released.\n");
+            printer.print(row, () -> "Released node " + name(row) + " from quarantine.\n");
             return 0;
         }
     }
 
     @Command(
             name = "rotate",
-            description = "Give a node new WireGuard keys, without a lost packet.",
+            description = "Rotate a node's WireGuard keys without packet loss.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric node rotate web-1")
     static final class RotateCommand extends NodeSubcommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
-                description = "Its id or name.")
+                description = "Node name or ID.")
         private String node = "";
 
         @Override
@@ -213,33 +217,33 @@ final class NodeCommand {
             JsonNode row = call("POST", node, "/rotate", null);
             printer.print(
                     row,
-                    () -> "The rotation of node " + name(row) + " has begun; 'fabric node show " + name(row)
-                            + "' tells its phase.\n");
+                    () -> "Started key rotation for node " + name(row) + "; run 'fabric node show " + name(row)
+                            + "' to see its progress.\n");
             return 0;
         }
     }
 
     @Command(
             name = "renew",
-            description = "Let nodes back in that were away for so long that their certificates cannot be renewed any"
-                    + " more. They keep their names and addresses.",
+            description = "Readmit nodes whose certificates expired too long ago to renew"
+                    + " automatically. They keep their names and addresses.",
             footerHeading = "%nExamples:%n",
-            footer = {"  fabric node renew web-1", "  fabric node renew --all    after a season without managers"})
+            footer = {"  fabric node renew web-1", "  fabric node renew --all    after a long manager outage"})
     static final class RenewCommand extends NodeSubcommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
                 arity = "0..*",
-                description = "Ids or names.")
+                description = "Node names or IDs.")
         private List<String> nodes = List.of();
 
-        @Option(names = "--all", description = "All peers that are offline.")
+        @Option(names = "--all", description = "Readmit all offline peers.")
         private boolean all;
 
         @Override
         public Integer call() throws IOException {
             if (all != nodes.isEmpty()) {
-                throw new IllegalArgumentException("name the nodes, or give --all");
+                throw new IllegalArgumentException("specify either node names or --all");
             }
             ArrayNode renewed = JsonNodeFactory.instance.arrayNode();
             for (String node : all ? offlinePeerIds() : nodes) {
@@ -259,30 +263,30 @@ final class NodeCommand {
 
         private static String format(JsonNode renewed) {
             return renewed.isEmpty()
-                    ? "No peer is offline.\n"
+                    ? "No peers are offline.\n"
                     : renewed.valueStream()
-                            .map(row -> "Node " + name(row) + " is back once its agent runs.\n")
+                            .map(row -> "Readmitted node " + name(row) + "; it reconnects when its agent runs.\n")
                             .collect(Collectors.joining());
         }
     }
 
     @Command(
             name = "rename",
-            description = "Give a node another name. Its addresses stay, also those that are reserved for it.",
+            description = "Rename a node. It keeps its addresses and reservations.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric node rename web-1 web-old")
     static final class RenameCommand extends NodeSubcommand {
-        @Parameters(index = "0", paramLabel = "NODE", description = "Its id or name.")
+        @Parameters(index = "0", paramLabel = "NODE", description = "Node name or ID.")
         private String node = "";
 
-        @Parameters(index = "1", paramLabel = "NEW", description = "Its name from now on.")
+        @Parameters(index = "1", paramLabel = "NEW_NAME", description = "New node name.")
         private String name = "";
 
         @Override
         public Integer call() throws IOException {
             NodeName newName = new NodeName(name);
             JsonNode row = call("PUT", node, "/name", new ApiRequests.RenameNodeRequest(newName));
-            printer.print(row, () -> "Node " + node + " is named " + newName + " now.\n");
+            printer.print(row, () -> "Renamed node " + node + " to " + newName + ".\n");
             return 0;
         }
     }
@@ -307,15 +311,18 @@ final class NodeCommand {
 
     @Command(
             name = "tag",
-            description = "Show a node's tags, or change them. Access policies go by them.",
+            description = "Show or change a node's tags, which access policies use to select nodes.",
             preprocessor = TagRemovalPreprocessor.class,
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node tag web-1", "  fabric node tag web-1 +web -test"})
     static final class TagCommand extends NodeSubcommand {
-        @Parameters(index = "0", paramLabel = "NODE", description = "Its id or name.")
+        @Parameters(index = "0", paramLabel = "NODE", description = "Node name or ID.")
         private String node = "";
 
-        @Parameters(index = "1..*", paramLabel = "+TAG|-TAG", description = "Give it this one, or take this one away.")
+        @Parameters(
+                index = "1..*",
+                paramLabel = "+TAG|-TAG",
+                description = "Tag to add (+web) or remove (-web). Default: show the current tags.")
         private List<String> changes = List.of();
 
         @Override
@@ -329,48 +336,46 @@ final class NodeCommand {
                     if (change.startsWith("+") && !tag.isEmpty()) {
                         tags.add(tag);
                     } else if (!change.startsWith(TagRemovalPreprocessor.MARKER) || !tags.remove(tag)) {
-                        throw new IllegalArgumentException("'" + tag + "': write +TAG to give node " + node
-                                + " a tag, and -TAG to take away one that it has");
+                        throw new IllegalArgumentException("invalid tag change '" + tag
+                                + "': use +TAG to add a tag to node " + node + ", or -TAG to remove an existing one");
                     }
                 }
                 row = call("PUT", node, "/tags", new ApiRequests.SetTagsRequest(tags));
             }
             JsonNode result = row;
             printer.print(
-                    result,
-                    () -> "Node " + name(result) + " has the tags " + TableCells.join(result.path("tags")) + ".\n");
+                    result, () -> "Tags of node " + name(result) + ": " + TableCells.join(result.path("tags")) + "\n");
             return 0;
         }
     }
 
     @Command(
             name = "hub",
-            description = "Let a node forward between nodes that have no tunnel with each other. Managers do so unless"
-                    + " they are told not to.",
+            description = "Make a node a hub, which relays traffic between nodes that"
+                    + " have no direct tunnel. Managers are hubs by default.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node hub gw-1", "  fabric node hub m3 --off"})
     static final class HubCommand extends NodeSubcommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
-                description = "Its id or name.")
+                description = "Node name or ID.")
         private String node = "";
 
-        @Option(names = "--off", description = "It shall forward nothing.")
+        @Option(names = "--off", description = "Stop using the node as a hub.")
         private boolean off;
 
         @Override
         public Integer call() throws IOException {
             JsonNode row = call("PUT", node, "/hub", new ApiRequests.SetHubRequest(!off));
-            printer.print(row, () -> "Node " + name(row) + (off ? " is no hub.\n" : " is a hub.\n"));
+            printer.print(row, () -> "Node " + name(row) + (off ? " is not a hub.\n" : " is a hub.\n"));
             return 0;
         }
     }
 
     @Command(
             name = "routes",
-            description =
-                    "Show the networks behind a node, or say which of those that it offers the others send to it.",
+            description = "Show or approve the subnet routes that a node advertises.",
             footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric node routes gw-1",
@@ -381,19 +386,19 @@ final class NodeCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
-                description = "Its id or name.")
+                description = "Node name or ID.")
         private String node = "";
 
         @Option(
                 names = "--approve",
-                paramLabel = "NETWORK",
+                paramLabel = "CIDR",
                 split = ",",
-                description = "These, and no others, from now on; 'none' for none.")
+                description = "Comma-separated routes to approve, or 'none'. Replaces the current approvals.")
         private @Nullable List<String> approved;
 
         @Option(
                 names = "--same-site",
-                description = "Another node leads to the same machines; this one takes over when that fails.")
+                description = "Make the node a failover router for subnets that another node already routes.")
         private boolean sameSite;
 
         @Override
@@ -418,12 +423,12 @@ final class NodeCommand {
                     .valueStream()
                     .map(JsonNode::asString)
                     .collect(Collectors.toSet());
-            TextTable table = new TextTable("NETWORK", "APPROVED");
+            TextTable table = new TextTable("SUBNET", "APPROVED");
             for (JsonNode subnet : row.path("offeredRoutes")) {
                 table.row(
                         subnet.asString(),
                         standby.contains(subnet.asString())
-                                ? "yes, stands by"
+                                ? "yes (standby)"
                                 : approvedRoutes.contains(subnet.asString()) ? "yes" : "no");
             }
             return table.toString();
@@ -438,26 +443,30 @@ final class NodeCommand {
     @Command(
             name = "remove",
             aliases = "rm",
-            description = "Take a node out of the cluster for good, and revoke the join token that it came with.",
+            description = "Permanently remove a node from the cluster and revoke the join token that it used.",
             footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric node remove web-1",
-                "  fabric node remove web-1 --reason \"disk died\" --yes",
+                "  fabric node remove web-1 --reason \"disk failure\" --yes",
                 "  fabric node remove web-1 --keep-token"
             })
     static final class RemoveCommand extends NodeSubcommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
-                description = "Its id or name.")
+                description = "Node name or ID.")
         private String node = "";
 
-        @Option(names = "--reason", paramLabel = "TEXT", description = "Why, for the others.")
+        @Option(
+                names = "--reason",
+                paramLabel = "TEXT",
+                description = "Reason for the removal, shown to other operators.")
         private @Nullable String reason;
 
         @Option(
                 names = "--keep-token",
-                description = "Let its join token go on admitting others, and this machine if it still has it.")
+                description =
+                        "Do not revoke the node's join token. The removed host can rejoin if it still has the token.")
         private boolean keepToken;
 
         @Mixin
@@ -465,13 +474,11 @@ final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            confirmation.require("Remove node " + node + " for good?");
+            confirmation.require("Permanently remove node " + node + "?");
             String query = "?keep-token=" + keepToken + (reason == null ? "" : "&reason=" + encode(reason));
             JsonNode response = call("DELETE", node, query, null);
             printer.print(
-                    response,
-                    () -> "Node " + node + " is removed"
-                            + (keepToken ? ".\n" : ", and the token that it joined with admits nobody any more.\n"));
+                    response, () -> "Removed node " + node + (keepToken ? ".\n" : " and revoked its join token.\n"));
             return 0;
         }
     }
@@ -481,7 +488,16 @@ final class NodeCommand {
     }
 
     private static final List<String> WIDE_COLUMNS = List.of(
-            "SINCE", "CAUSE", "VERSION", "BACKEND", "PEERS", "FROM", "APPLIED", "TAGS", "JOINED", "RECEIVED/SENT");
+            "SINCE",
+            "REASON",
+            "VERSION",
+            "BACKEND",
+            "PEERS",
+            "SOURCE IP",
+            "APPLIED",
+            "TAGS",
+            "JOINED",
+            "RECEIVED/SENT");
 
     static String table(JsonNode nodes, boolean wide) {
         Instant now = Instant.now();

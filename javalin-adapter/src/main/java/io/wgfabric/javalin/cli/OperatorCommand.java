@@ -26,7 +26,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** Implements {@code fabric operator}, which manages API credentials. */
 @Command(
         name = "operator",
-        description = "Make, list and revoke credentials of operators; sign in.",
+        description = "Create, list and revoke operator credentials, or sign in.",
         footerHeading = "%nExamples:%n",
         footer = "  fabric operator create alice --role operator --out alice.json")
 @Subcommands({
@@ -50,14 +50,15 @@ final class OperatorCommand {
 
     @Command(
             name = "create",
-            description = "Make a credential. Its secret is made here and nowhere kept: the managers get a hash of it.",
+            description =
+                    "Create an operator credential. The secret is generated locally; the managers store only its hash.",
             footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric operator create alice --role operator --out alice.json",
                 "  fabric operator create dashboard --role viewer",
             })
     static final class CreateCommand extends ApiCommand {
-        @Parameters(paramLabel = "NAME", description = "Who it is for.")
+        @Parameters(paramLabel = "NAME", description = "Operator name, e.g. alice or dashboard.")
         private String name = "";
 
         @Option(
@@ -65,38 +66,40 @@ final class OperatorCommand {
                 required = true,
                 paramLabel = "ROLE",
                 converter = RoleConverter.class,
-                description = "viewer, operator or admin.")
+                description = "Role: viewer, operator or admin.")
         private AccessLevel access = AccessLevel.VIEWER;
 
         @Option(
                 names = "--out",
                 paramLabel = "FILE",
-                description = "Where the operator's file goes, for its owner alone; printed if left out.")
+                description = "Write the credential to FILE, readable only by its owner. Default: standard output.")
         private @Nullable Path outputFile;
 
         @Override
         public Integer call() throws IOException {
             if (outputFile != null && Files.exists(outputFile)) {
-                throw new IOException(outputFile + " exists already; name another file");
+                throw new IOException(outputFile + " already exists; choose another file");
             }
             CreationResult result = create(client, name, access, outputFile);
             CreateOperatorResponse created = result.operator();
             ObjectNode output = JsonNodeFactory.instance.objectNode();
             output.put("id", created.id().text()).put("name", created.name()).put("access", created.access());
-            String summary = "Operator " + created.name() + " (" + created.id() + ") has access " + created.access();
+            String summary =
+                    "Created operator " + created.name() + " (" + created.id() + ") with role " + created.access();
             if (outputFile == null) {
                 JsonNode contents = Json.mapper().valueToTree(result.file());
                 output.set("file", contents);
                 printer.print(
                         output,
-                        () -> summary + ".\nThis is the file for 'fabric context add'; it cannot be shown again:\n\n"
+                        () -> summary
+                                + ".\nSave this credential file for 'fabric context add'; it cannot be shown again:\n\n"
                                 + Json.mapper().writeValueAsString(contents) + "\n");
             } else {
                 output.put("out", outputFile.toString());
                 printer.print(
                         output,
-                        () -> summary + ".\nWho has " + outputFile
-                                + " has that access, with: fabric context add NAME --file " + outputFile + "\n");
+                        () -> summary + ".\nKeep " + outputFile
+                                + " secret. To use it, run: fabric context add NAME --file " + outputFile + "\n");
             }
             return 0;
         }
@@ -133,7 +136,7 @@ final class OperatorCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List the operators.",
+            description = "List operators and their roles.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric operator list")
     static final class ListCommand extends ApiCommand {
@@ -156,11 +159,11 @@ final class OperatorCommand {
 
     @Command(
             name = "revoke",
-            description = "Make an operator's credential good for nothing, on every manager at once.",
+            description = "Revoke an operator credential. Takes effect immediately on all managers.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric operator revoke alice")
     static final class RevokeCommand extends ApiCommand {
-        @Parameters(paramLabel = "NAME", description = "The operator's name or id.")
+        @Parameters(paramLabel = "NAME", description = "Operator name or ID.")
         private String name = "";
 
         @Mixin
@@ -168,9 +171,9 @@ final class OperatorCommand {
 
         @Override
         public Integer call() throws IOException {
-            confirmation.require("Revoke the credential of " + name + " for good?");
+            confirmation.require("Permanently revoke the credential of " + name + "?");
             JsonNode response = client.call("DELETE", "/v1/operators/" + encode(name), null);
-            printer.print(response, () -> "Operator " + name + " is revoked.\n");
+            printer.print(response, () -> "Revoked operator " + name + ".\n");
             return 0;
         }
     }

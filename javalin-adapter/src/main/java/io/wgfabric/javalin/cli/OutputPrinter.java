@@ -20,8 +20,8 @@ final class OutputPrinter {
             names = {"-o", "--output"},
             paramLabel = "FORMAT",
             defaultValue = "table",
-            description =
-                    "${COMPLETION-CANDIDATES}; table if left out. A wide table has more columns, if there are more.",
+            description = "Output format: ${COMPLETION-CANDIDATES}. 'wide' adds"
+                    + " columns where available. Default: table.",
             completionCandidates = FormatCandidates.class)
     private OutputFormat format = OutputFormat.TABLE;
 
@@ -85,7 +85,7 @@ final class OutputPrinter {
 
     PrintWriter out() {
         if (spec == null) {
-            throw new IllegalStateException("picocli fills this in");
+            throw new IllegalStateException("field was not injected by picocli");
         }
         return spec.commandLine().getOut();
     }

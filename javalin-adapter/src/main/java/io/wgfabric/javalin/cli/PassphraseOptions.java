@@ -23,8 +23,8 @@ final class PassphraseOptions implements PassphraseProvider {
     @Option(
             names = "--passphrase-file",
             paramLabel = "FILE",
-            description = "The passphrase that locks the sealing key is in its first line (env " + ENV_VARIABLE
-                    + " has the passphrase itself, else a terminal is asked when the key is locked).")
+            description = "File whose first line is the passphrase of the sealing key. Default: the value of "
+                    + ENV_VARIABLE + ", or else a prompt if the key is locked.")
     private @Nullable Path file;
 
     @Override
@@ -50,14 +50,14 @@ final class PassphraseOptions implements PassphraseProvider {
                 end++;
             }
             if (end == 0 || end > PassphraseCipher.MAX_PASSPHRASE_BYTES) {
-                throw new IOException(file + " has no passphrase of at most " + PassphraseCipher.MAX_PASSPHRASE_BYTES
-                        + " bytes in its first line");
+                throw new IOException("the first line of " + file + " must be a passphrase of 1 to "
+                        + PassphraseCipher.MAX_PASSPHRASE_BYTES + " bytes");
             }
             return Arrays.copyOf(buffer, end);
         } catch (NoSuchFileException e) {
-            throw new IOException("there is no file " + file + "; name the one with the passphrase", e);
+            throw new IOException("passphrase file " + file + " not found", e);
         } catch (AccessDeniedException e) {
-            throw new IOException("no right to read " + file + "; run as its owner", e);
+            throw new IOException("cannot read " + file + ": permission denied; run as its owner", e);
         } finally {
             Arrays.fill(buffer, (byte) 0);
         }
@@ -69,7 +69,7 @@ final class PassphraseOptions implements PassphraseProvider {
         if (console == null || !isTerminal(console)) {
             return null;
         }
-        char[] chars = console.readPassword("Passphrase of the sealing key: ");
+        char[] chars = console.readPassword("Sealing key passphrase: ");
         if (chars == null || chars.length == 0) {
             return null;
         }

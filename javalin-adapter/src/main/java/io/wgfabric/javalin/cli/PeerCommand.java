@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
 /** Implements {@code fabric peer}, which runs and configures the agent on this host. */
 @Command(
         name = "peer",
-        description = "Run this machine as a peer.",
+        description = "Run and configure this host as a peer.",
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric peer join --token TOKEN",
@@ -61,7 +61,7 @@ final class PeerCommand {
         @Option(
                 names = "--data",
                 paramLabel = "DIR",
-                description = "The node's folder (env FABRIC_DATA, else /var/lib/fabric).")
+                description = "Data directory of the node (env FABRIC_DATA). Default: /var/lib/fabric.")
         private @Nullable Path dataDir;
 
         NodeStore store() {
@@ -92,7 +92,7 @@ final class PeerCommand {
 
     @Command(
             name = "status",
-            description = "This node and its pairs, as they are on this machine; asks no manager.",
+            description = "Show this node's interface and tunnels. Does not contact a manager.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric peer status -o json")
     static final class StatusCommand implements Callable<Integer> {
@@ -144,7 +144,7 @@ final class PeerCommand {
             List<String> header =
                     new ArrayList<>(List.of("PEER", "ADDRESS", "PATH", "ENDPOINT", "AGE", "IN/OUT", "RTT"));
             if (wide) {
-                header.addAll(List.of("ID", "ROLE", "PLANE", "ADDRESSES"));
+                header.addAll(List.of("ID", "ROLE", "SLOT", "ADDRESSES"));
             }
             TextTable table = TextTable.of(header);
             for (LocalStatus.PeerStatus peer : status.peers().stream()
@@ -175,8 +175,9 @@ final class PeerCommand {
                 out.append("\nExit node ").append(exit.name() == null ? exit.node() : exit.name());
                 out.append(
                         exit.carries().isEmpty()
-                                ? " is not reached: nothing leaves for the internet before it is, or 'fabric peer exit off'\n"
-                                : " carries "
+                                ? " is unreachable: internet traffic is blocked until"
+                                        + " it recovers or you run 'fabric peer exit off'\n"
+                                : " routes "
                                         + exit.carries().stream()
                                                 .map(Prefix::toString)
                                                 .collect(Collectors.joining(" and "))
@@ -197,7 +198,7 @@ final class PeerCommand {
 
     @Command(
             name = "rotate",
-            description = "Give this node new WireGuard keys, without losing a packet.",
+            description = "Rotate this node's WireGuard keys without packet loss.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric peer rotate")
     static final class RotateCommand implements Callable<Integer> {
@@ -209,7 +210,7 @@ final class PeerCommand {
             NodeStore store = nodeOptions.store();
             NodeStore.Identity identity = store.identity();
             NodeClientFactory.of(store).call("POST", "/v1/nodes/" + identity.node() + "/rotate", null, String.class);
-            nodeOptions.out().println("The rotation of " + identity.name() + "'s keys has begun.");
+            nodeOptions.out().println("Started key rotation for node " + identity.name() + ".");
             nodeOptions.out().flush();
             return 0;
         }
@@ -217,15 +218,14 @@ final class PeerCommand {
 
     @Command(
             name = "offer",
-            description =
-                    "Offer to forward to networks behind this machine, or between other nodes. It does neither before"
-                            + " an operator wants it, with 'fabric node routes' or 'fabric node hub'.",
+            description = "Advertise subnet routes, or advertise this node as an exit node or hub. Takes effect"
+                    + " once an operator approves it with 'fabric node routes' or 'fabric node hub'.",
             footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric peer offer 192.168.7.0/24",
-                "  fabric peer offer 0.0.0.0/0,::/0       as an exit node to the internet",
-                "  fabric peer offer 192.168.7.0/24,hub   and as a hub",
-                "  fabric peer offer 10.1.0.0/16 --withdraw   and nothing of before",
+                "  fabric peer offer 0.0.0.0/0,::/0           act as an exit node",
+                "  fabric peer offer 192.168.7.0/24,hub       act as a subnet router and a hub",
+                "  fabric peer offer 10.1.0.0/16 --withdraw   withdraw all other routes",
                 "  fabric peer offer none",
             })
     static final class AdvertiseCommand implements Callable<Integer> {
@@ -233,13 +233,13 @@ final class PeerCommand {
         private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
         @Parameters(
-                paramLabel = "NETWORK",
+                paramLabel = "CIDR",
                 split = ",",
-                description =
-                        "These, and no others, from now on; 'hub' for what goes between other nodes, 'none' for none.")
+                description = "Comma-separated routes to advertise, replacing the current ones. Use"
+                        + " 'hub' to relay between nodes, or 'none' to advertise nothing.")
         private List<String> routes = List.of();
 
-        @Option(names = "--withdraw", description = "Also take back what is approved and not named here.")
+        @Option(names = "--withdraw", description = "Also withdraw approved routes that are not listed.")
         private boolean withdraw;
 
         @Override
@@ -266,20 +266,21 @@ final class PeerCommand {
                     .call("PUT", "/v1/nodes/" + identity.node() + "/offered-routes", body, String.class);
             store.hostSettings().saveAdvertisedRoutes(body.networks());
             if (advertised.isEmpty()) {
-                nodeOptions.out().println(identity.name() + " offers no network.");
+                nodeOptions.out().println(identity.name() + " advertises no routes.");
             }
             if (!subnets.isEmpty()) {
                 nodeOptions
                         .out()
-                        .println(identity.name() + " offers " + String.join(", ", subnets)
-                                + "; an operator approves it: fabric node routes " + identity.name() + " --approve "
-                                + String.join(",", subnets));
+                        .println(identity.name() + " advertises " + String.join(", ", subnets)
+                                + ". To approve, an operator runs: fabric node routes " + identity.name()
+                                + " --approve " + String.join(",", subnets));
             }
             if (hub) {
                 nodeOptions
                         .out()
-                        .println(identity.name() + " offers to forward for others; an operator makes it a hub:"
-                                + " fabric node hub " + identity.name());
+                        .println(identity.name()
+                                + " is available as a hub. To enable it, an operator runs: fabric node hub "
+                                + identity.name());
             }
             nodeOptions.out().flush();
             return 0;
@@ -300,17 +301,16 @@ final class PeerCommand {
                     .filter(approved -> !advertised.contains(approved))
                     .toList();
             if (!withdrawn.isEmpty()) {
-                throw new IOException("others reach " + String.join(", ", withdrawn)
-                        + " through this machine: name it too, or add --withdraw to end that");
+                throw new IOException("other nodes reach " + String.join(", ", withdrawn)
+                        + " through this host; list those routes too, or add --withdraw to remove them");
             }
         }
     }
 
     @Command(
             name = "exit",
-            description =
-                    "Send what this machine has no nearer way for through an exit node. While that node is not reached,"
-                            + " nothing leaves for the internet by another way.",
+            description = "Use an exit node as the default route. Internet traffic"
+                    + " is blocked while the exit node is unreachable.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric peer exit gw-1", "  fabric peer exit off"})
     static final class ExitNodeCommand implements Callable<Integer> {
@@ -319,7 +319,8 @@ final class PeerCommand {
 
         @Parameters(
                 paramLabel = "NODE",
-                description = "The id or name of a node that offers 0.0.0.0/0 or ::/0 and is approved; 'off' for none.")
+                description = "Name or ID of a node with an approved route to 0.0.0.0/0"
+                        + " or ::/0, or 'off' to stop using an exit node.")
         private String node = "";
 
         @Override
@@ -327,13 +328,14 @@ final class PeerCommand {
             NodeStore store = nodeOptions.store();
             if (node.equals("off")) {
                 ExitNodeSelector.clear(store);
-                nodeOptions.out().println("This machine uses its own way to the internet.");
+                nodeOptions.out().println("Exit node disabled; this host uses its own default route.");
             } else {
                 nodeOptions
                         .out()
-                        .println("This machine reaches the internet through "
+                        .println("Internet traffic now goes through "
                                 + ExitNodeSelector.select(store, node).name()
-                                + ", or not at all; 'fabric peer exit off' ends that.");
+                                + " and is blocked while that node is unreachable."
+                                + " Run 'fabric peer exit off' to disable this.");
             }
             nodeOptions.out().flush();
             return 0;
@@ -342,26 +344,27 @@ final class PeerCommand {
 
     @Command(
             name = "names",
-            description = "Say whether the names of all nodes stand in this machine's /etc/hosts.",
+            description = "Enable or disable entries for node names in this host's /etc/hosts.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric peer names off")
     static final class HostsFileCommand implements Callable<Integer> {
         @Mixin
         private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
-        @Parameters(paramLabel = "on|off", description = "On, unless somebody has said 'off' here.")
+        @Parameters(paramLabel = "on|off", description = "Whether the agent maintains the entries. Initially on.")
         private String setting = "";
 
         @Override
         public Integer call() throws IOException {
             if (!setting.equals("on") && !setting.equals("off")) {
-                throw new IllegalArgumentException("it is on or off");
+                throw new IllegalArgumentException("value must be 'on' or 'off'");
             }
             nodeOptions.store().hostSettings().saveDnsEnabled(setting.equals("on"));
             nodeOptions
                     .out()
-                    .println("The agent " + (setting.equals("on") ? "keeps" : "takes") + " the names of nodes "
-                            + (setting.equals("on") ? "in" : "out of") + " /etc/hosts.");
+                    .println("The agent will "
+                            + (setting.equals("on") ? "maintain node names in" : "remove node names from")
+                            + " /etc/hosts.");
             nodeOptions.out().flush();
             return 0;
         }
@@ -369,9 +372,9 @@ final class PeerCommand {
 
     @Command(
             name = "leave",
-            description = "Leave the fabric for good: the tunnel goes down and the node's folder is erased.",
+            description = "Permanently leave the cluster: bring down the tunnel and erase the node's data directory.",
             footerHeading = "%nExamples:%n",
-            footer = {"  fabric peer leave", "  fabric peer leave --force    when the managers are gone"})
+            footer = {"  fabric peer leave", "  fabric peer leave --force    if the managers no longer exist"})
     static final class LeaveCommand implements Callable<Integer> {
         @Mixin
         private LocalNodeOptions nodeOptions = new LocalNodeOptions();
@@ -381,8 +384,8 @@ final class PeerCommand {
 
         @Option(
                 names = "--force",
-                description =
-                        "Ask no manager; the agent must be stopped. The cluster keeps the node until it is removed there.")
+                description = "Leave without contacting a manager. The agent must be stopped."
+                        + " The node stays registered until 'fabric node remove'.")
         private boolean force;
 
         @Override
@@ -397,8 +400,8 @@ final class PeerCommand {
             }
             nodeOptions
                     .out()
-                    .println("Node " + nodeName + " has left"
-                            + (force ? "; where its cluster lives on: fabric node remove " + nodeName : "."));
+                    .println("Node " + nodeName + " has left the cluster"
+                            + (force ? ". If the cluster still exists, run: fabric node remove " + nodeName : "."));
             nodeOptions.out().flush();
             return 0;
         }
@@ -411,14 +414,14 @@ final class PeerCommand {
                     throw e;
                 }
                 throw new IOException(
-                        e.getMessage() + "; if the managers are gone for good, stop the agent and add --force", e);
+                        e.getMessage() + "; if the managers are permanently gone, stop the agent and add --force", e);
             }
         }
 
         private static void forceLeave(NodeStore store) throws IOException {
             if (CommandServer.isListening(store.directory())) {
-                throw new IOException(
-                        "the agent runs, and would bring the tunnel up again; stop it first: systemctl stop fabric-agent");
+                throw new IOException("the agent is running and would bring the tunnel back"
+                        + " up; stop it first: systemctl stop fabric-agent");
             }
             LeaveClient.tearDown(store);
             store.erase();

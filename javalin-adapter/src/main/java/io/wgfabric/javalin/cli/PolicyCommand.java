@@ -14,7 +14,7 @@ import tools.jackson.databind.JsonNode;
 /** Implements {@code fabric policy}, which manages the access policy (ACL). */
 @Command(
         name = "policy",
-        description = "Say who may reach what. Without a policy every node reaches every other.",
+        description = "Manage the access policy (ACL). Without a policy, all traffic between nodes is allowed.",
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric policy set policy.yaml",
@@ -47,17 +47,17 @@ final class PolicyCommand {
 
     @Command(
             name = "set",
-            description = "Bring a policy into force, if it passes the tests in it. What no rule opens is closed.",
+            description = "Apply an access policy if its tests pass. Traffic that no rule allows is denied.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric policy set policy.yaml")
     static final class SetCommand extends PolicySubcommand {
-        @Parameters(paramLabel = "FILE", description = "YAML or JSON; docs/POLICY.md has its form.")
+        @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/POLICY.md.")
         private Path file = Path.of("");
 
         @Override
         public Integer call() throws IOException {
             JsonNode effect = call("PUT", "", read(file));
-            printer.print(effect, () -> "The policy is in force: " + formatSummary(effect));
+            printer.print(effect, () -> "Applied the policy: " + formatSummary(effect));
             return 0;
         }
     }
@@ -75,17 +75,17 @@ final class PolicyCommand {
     private static String formatImpact(JsonNode effect) {
         return effect.path("pairs").isMissingNode()
                 ? ""
-                : "It closes something between " + effect.path("closed") + " of " + effect.path("pairs")
-                        + " pairs of nodes, and opens something between " + effect.path("opened") + ".\n";
+                : "Access is reduced for " + effect.path("closed") + " of " + effect.path("pairs")
+                        + " node pairs and extended for " + effect.path("opened") + ".\n";
     }
 
     @Command(
             name = "test",
-            description = "Try a policy: its tests, and what it would change. Nothing changes.",
+            description = "Run a policy's tests and show its impact without applying it.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric policy test policy.yaml")
     static final class TestCommand extends PolicySubcommand {
-        @Parameters(paramLabel = "FILE", description = "YAML or JSON; docs/POLICY.md has its form.")
+        @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/POLICY.md.")
         private Path file = Path.of("");
 
         @Override
@@ -95,7 +95,7 @@ final class PolicyCommand {
             printer.print(effect, () -> {
                 StringBuilder text = new StringBuilder();
                 failures.forEach(failure -> text.append(failure.asString()).append('\n'));
-                return text + (failures.isEmpty() ? "It can be set: " + formatSummary(effect) : "");
+                return text + (failures.isEmpty() ? "The policy is valid: " + formatSummary(effect) : "");
             });
             return failures.isEmpty() ? 0 : 1;
         }
@@ -103,8 +103,8 @@ final class PolicyCommand {
 
     @Command(
             name = "show",
-            description =
-                    "Show the policy that is in force, as 'fabric policy set' takes it, and who does not keep to it.",
+            description = "Show the active policy in the format of 'fabric policy"
+                    + " set', and any nodes that do not enforce it.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric policy show > policy.yaml")
     static final class ShowCommand extends PolicySubcommand {
@@ -118,7 +118,7 @@ final class PolicyCommand {
         private static String format(JsonNode response) {
             JsonNode policy = response.path("policy");
             if (policy.isMissingNode()) {
-                return "# There is no policy: every node reaches every other.\n";
+                return "# No policy is set: all traffic between nodes is allowed.\n";
             }
             StringBuilder text = new StringBuilder(512);
             text.append("# version ").append(response.path("version"));
@@ -127,7 +127,7 @@ final class PolicyCommand {
             response.path("unfiltered")
                     .forEach(node -> text.append("# ")
                             .append(node.path("name").asString())
-                            .append(" lets in everything: ")
+                            .append(" does not enforce the policy: ")
                             .append(node.path("why").asString())
                             .append('\n'));
             return text.append(YamlCodec.format(policy)).toString();
@@ -136,20 +136,24 @@ final class PolicyCommand {
 
     @Command(
             name = "explain",
-            description = "Say whether one reaches a port of another, and by which rule.",
+            description = "Show whether a connection is allowed, and by which rule.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric policy explain web-1 db-1 tcp/5432", "  fabric policy explain web-1 192.168.7.9 icmp"})
     static final class ExplainCommand extends PolicySubcommand {
-        @Parameters(index = "0", paramLabel = "FROM", description = "A node's name, id or address.")
+        @Parameters(index = "0", paramLabel = "FROM", description = "Source: a node name, ID or address.")
         private String from = "";
 
         @Parameters(
                 index = "1",
                 paramLabel = "TO",
-                description = "The same; or an address or network behind nodes, or 'internet'.")
+                description = "Destination: a node name, ID or address, an address"
+                        + " or prefix in a routed subnet, or 'internet'.")
         private String to = "";
 
-        @Parameters(index = "2", paramLabel = "PROTO/PORT", description = "Such as tcp/5432, udp/53 or icmp.")
+        @Parameters(
+                index = "2",
+                paramLabel = "PROTO/PORT",
+                description = "Protocol and port, e.g. tcp/5432, udp/53 or icmp.")
         private String port = "";
 
         @Override
@@ -158,7 +162,7 @@ final class PolicyCommand {
                     call("GET", "/explain?from=" + encode(from) + "&to=" + encode(to) + "&port=" + encode(port), null);
             printer.print(
                     response,
-                    () -> (response.path("open").asBoolean() ? "open: " : "closed: ")
+                    () -> (response.path("open").asBoolean() ? "allowed: " : "denied: ")
                             + response.path("why").asString()
                             + '\n');
             return 0;
@@ -167,7 +171,7 @@ final class PolicyCommand {
 
     @Command(
             name = "history",
-            description = "List the newest policies, the one in force last.",
+            description = "List recent policy versions. The last one is active.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric policy history")
     static final class HistoryCommand extends PolicySubcommand {
@@ -176,13 +180,13 @@ final class PolicyCommand {
             JsonNode versions = call("GET", "/versions", null).path("versions");
             printer.print(versions, () -> {
                 Instant now = Instant.now();
-                TextTable table = new TextTable("VERSION", "SET", "BY", "RULES");
+                TextTable table = new TextTable("VERSION", "CREATED", "AUTHOR", "RULES");
                 versions.forEach(version -> table.row(
                         version.path("version").asString(),
                         TimeFormat.formatRelative(version.path("since").asString(), now),
                         version.path("by").asString(),
                         version.path("rules").isMissingNode()
-                                ? "none: all is open"
+                                ? "none (allow all)"
                                 : version.path("rules").asString()));
                 return table.toString();
             });
@@ -192,14 +196,16 @@ final class PolicyCommand {
 
     @Command(
             name = "revert",
-            description = "Bring an earlier policy back into force; it gets a new number.",
+            description = "Restore an earlier policy as a new version.",
             footerHeading = "%nExamples:%n",
-            footer = {"  fabric policy revert", "  fabric policy revert 0      no policy: all is open"})
+            footer = {"  fabric policy revert", "  fabric policy revert 0      remove the policy and allow all traffic"
+            })
     static final class RevertCommand extends PolicySubcommand {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "VERSION",
-                description = "As 'fabric policy history' has it; the one before if left out, 0 for no policy.")
+                description =
+                        "Version from 'fabric policy history', or 0 for no policy. Default: the previous version.")
         private @Nullable Integer version;
 
         @Override
@@ -214,15 +220,16 @@ final class PolicyCommand {
                     .findFirst()
                     .orElse(null);
             if (target < 0 || (target > 0 && match == null)) {
-                throw new IllegalArgumentException("there is no version " + target + "; see 'fabric policy history'");
+                throw new IllegalArgumentException(
+                        "policy version " + target + " not found; see 'fabric policy history'");
             }
             JsonNode policy = match == null || match.path("policy").isMissingNode() ? null : match.path("policy");
             JsonNode effect = policy == null ? call("DELETE", "", null) : call("PUT", "", policy);
             printer.print(
                     effect,
                     () -> policy == null
-                            ? "There is no policy any more: every node reaches every other.\n" + formatImpact(effect)
-                            : "The policy of version " + target + " is in force: " + formatSummary(effect));
+                            ? "Removed the policy: all traffic between nodes is allowed.\n" + formatImpact(effect)
+                            : "Restored policy version " + target + ": " + formatSummary(effect));
             return 0;
         }
     }

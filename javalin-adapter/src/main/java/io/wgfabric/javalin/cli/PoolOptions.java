@@ -31,15 +31,16 @@ final class PoolOptions {
             names = "--pool",
             paramLabel = "CIDR",
             converter = PrefixConverter.class,
-            description =
-                    "IPv4 addresses of the nodes; 10.120.0.0/16 if left out, or the next one that this host is not in.")
+            description = "IPv4 address pool for nodes. Default: 10.120.0.0/16, or the next"
+                    + " candidate that does not overlap this host's networks.")
     private @Nullable Prefix pool;
 
     @Option(
             names = "--pool6",
             paramLabel = "CIDR|auto|none",
             defaultValue = "auto",
-            description = "IPv6 addresses of the nodes; a random unique local /64 if left out.")
+            description =
+                    "IPv6 address pool for nodes, or 'none' to disable IPv6. Default: auto, a random unique local /64.")
     private String pool6 = "auto";
 
     static final class PrefixConverter implements ITypeConverter<Prefix> {

@@ -15,14 +15,13 @@ import picocli.CommandLine.Spec;
 /** Implements {@code fabric server recover}, which restarts a cluster from one manager after quorum is lost. */
 @Command(
         name = "recover",
-        description =
-                "Go on with this manager alone, when a majority of the managers is lost for good. It keeps all that it"
-                        + " has; the others are dropped and can only join anew. Do it on one manager, the one with the"
-                        + " highest revision.",
+        description = "Recover from permanent loss of quorum by making this manager the only one."
+                + " It keeps its state; the other managers are removed and must join as new"
+                + " ones. Run this only on the manager with the highest revision.",
         footerHeading = "%nExamples:%n",
         footer = {
-            "  fabric server recover                                 say what would be done",
-            "  fabric server recover --yes --reason \"two disks died\"",
+            "  fabric server recover                                 show the plan",
+            "  fabric server recover --yes --reason \"two disks failed\"",
         })
 final class RecoverCommand implements Callable<Integer> {
     @Spec
@@ -31,23 +30,23 @@ final class RecoverCommand implements Callable<Integer> {
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            description = "The data folder of the manager (env FABRIC_DATA, else /var/lib/fabric).")
+            description = "Data directory of the manager (env FABRIC_DATA). Default: /var/lib/fabric.")
     private @Nullable Path dataDir;
 
     @Option(
             names = "--reason",
             paramLabel = "REASON",
             defaultValue = "a majority of the managers is lost",
-            description = "Why, for the audit chain.")
+            description = "Reason to record in the audit log. Default: \"${DEFAULT-VALUE}\".")
     private String reason = "";
 
-    @Option(names = "--yes", description = "Do it; without this nothing is changed.")
+    @Option(names = "--yes", description = "Perform the recovery. Default: only show the plan.")
     private boolean yes;
 
     @Override
     public Integer call() throws IOException {
         if (spec == null) {
-            throw new IllegalStateException("picocli fills this in");
+            throw new IllegalStateException("field was not injected by picocli");
         }
         PrintWriter out = spec.commandLine().getOut();
         Path directory = ClientOptions.resolveDataDir(dataDir);
@@ -57,15 +56,15 @@ final class RecoverCommand implements Callable<Integer> {
             printPlan(plan, out);
             if (!yes) {
                 out.println();
-                out.println("Nothing was changed. If those are lost for good, repeat this with --yes.");
+                out.println("Nothing was changed. If the other managers are permanently lost, rerun with --yes.");
                 out.flush();
                 return 0;
             }
             out.flush();
             Revision revision = recovery.execute(currentUser(), reason);
             out.println();
-            out.println("Done: epoch " + plan.epoch() + " begins at revision " + revision + " with manager "
-                    + plan.survivor() + " alone. Start it, and let it grow again:");
+            out.println("Recovery complete: epoch " + plan.epoch() + " starts at revision " + revision + " with "
+                    + plan.survivor() + " as the only manager. Start it, then add more managers:");
             out.println();
             out.println("    fabric server run --data " + directory);
             out.println("    fabric token create --role manager --data " + directory);
@@ -75,17 +74,18 @@ final class RecoverCommand implements Callable<Integer> {
     }
 
     private static void printPlan(QuorumRecovery.RecoveryPlan plan, PrintWriter out) {
-        out.println("Cluster " + plan.cluster() + " goes on in epoch " + plan.epoch() + " with manager "
-                + plan.survivor() + " (" + plan.node() + ") alone, from revision " + plan.revision() + ".");
+        out.println("Cluster " + plan.cluster() + " will continue from revision " + plan.revision() + " in epoch "
+                + plan.epoch() + " with " + plan.survivor() + " (" + plan.node() + ") as the only manager.");
         out.println(
                 plan.dropped().isEmpty()
-                        ? "No other manager is dropped."
-                        : "Dropped, for good: " + String.join(", ", plan.dropped()) + ".");
+                        ? "No other managers will be removed."
+                        : "Managers to be permanently removed: " + String.join(", ", plan.dropped()) + ".");
         if (!plan.wasVoter()) {
-            out.println("This manager had no vote: it may lack much that was decided. Look for a better one first.");
+            out.println("This manager was not a voter and may be missing many committed"
+                    + " changes. Check for a more up-to-date manager first.");
         }
         if (plan.inProgress()) {
-            out.println("This recovery was begun before and not finished.");
+            out.println("A previous recovery was started but did not finish.");
         }
     }
 

@@ -18,8 +18,8 @@ import picocli.CommandLine.Spec;
 /** Implements {@code fabric restore}, which creates a manager from a backup. */
 @Command(
         name = "restore",
-        description = "Make one new manager out of a backup, when all managers are lost. Everything is verified before"
-                + " anything is changed.",
+        description = "Create a new manager from a backup after all managers are lost."
+                + " The backup is verified before anything is changed.",
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric restore fabric.backup --backup-key sealing.key --check",
@@ -35,34 +35,34 @@ final class RestoreCommand implements Callable<Integer> {
     @Mixin
     private PassphraseOptions passphrase = new PassphraseOptions();
 
-    @Parameters(paramLabel = "FILE", description = "What 'fabric backup' wrote.")
+    @Parameters(paramLabel = "FILE", description = "Backup file written by 'fabric backup'.")
     private @Nullable Path file;
 
     @Option(
             names = "--backup-key",
             paramLabel = "FILE",
-            description = "The file sealing.key of any manager of the cluster that was backed up.")
+            description = "The sealing.key file from any manager of the backed-up cluster.")
     private @Nullable Path backupKey;
 
     @Option(
             names = "--reason",
             paramLabel = "REASON",
             defaultValue = "restored from a backup",
-            description = "Why, for the audit chain.")
+            description = "Reason to record in the audit log. Default: \"${DEFAULT-VALUE}\".")
     private String reason = "";
 
-    @Option(names = "--check", description = "Only verify the backup and say what is in it.")
+    @Option(names = "--check", description = "Verify the backup and print a summary without restoring it.")
     private boolean verifyOnly;
 
     @Override
     public Integer call() throws IOException {
         if (spec == null || file == null) {
-            throw new IllegalStateException("picocli fills this in");
+            throw new IllegalStateException("field was not injected by picocli");
         }
         BackupRestorer restore = BackupRestorer.verify(file, backupKey, passphrase);
         PrintWriter out = spec.commandLine().getOut();
         BackupRestorer.BackupSummary contents = restore.summary();
-        out.println("The backup is whole: cluster " + contents.cluster() + ", epoch " + contents.epoch() + ", revision "
+        out.println("Backup verified: cluster " + contents.cluster() + ", epoch " + contents.epoch() + ", revision "
                 + contents.revision() + ", " + contents.nodes() + " nodes, " + contents.tokens() + " tokens, managers "
                 + String.join(", ", contents.managers()) + ".");
         out.println("State digest  " + contents.digest().hex());
@@ -78,16 +78,17 @@ final class RestoreCommand implements Callable<Integer> {
                 reason,
                 ServerCommand.environment(spec.commandLine().getErr()).withPassphrase(passphrase));
         out.println();
-        out.println("Restored: epoch " + (contents.epoch() + 1) + " begins at revision " + revision + " with manager "
-                + settings.name() + " alone. Start it, and let it grow again:");
+        out.println("Restore complete: epoch " + (contents.epoch() + 1) + " starts at revision " + revision + " with "
+                + settings.name() + " as the only manager. Start it, then add more managers:");
         out.println();
         out.println("    fabric server run --data " + options.dataDir());
         out.println("    fabric token create --role manager --data " + options.dataDir());
         out.println();
-        out.println("Peers find it if it is where a manager was before; else, on each: fabric peer run --manager "
-                + settings.advertise() + ":" + settings.advertisedPort());
-        out.println(
-                "What was revoked, quarantined or removed after the backup was made is so no more; look at it now.");
+        out.println("Peers reconnect automatically if it has a previous manager's address."
+                + " Otherwise, run on each peer: fabric peer run --manager " + settings.advertise() + ":"
+                + settings.advertisedPort());
+        out.println("Revocations, quarantines and removals made after the"
+                + " backup are lost. Review and repeat them now.");
         out.flush();
         return 0;
     }

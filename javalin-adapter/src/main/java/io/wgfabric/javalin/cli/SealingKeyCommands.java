@@ -19,7 +19,7 @@ final class SealingKeyCommands {
 
     @Command(
             name = "passphrase",
-            description = "Lock the sealing key of a manager that does not run with a passphrase, or unlock it.",
+            description = "Set, change or remove the passphrase of a stopped manager's sealing key.",
             footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric server passphrase --new-passphrase-file FILE",
@@ -33,7 +33,7 @@ final class SealingKeyCommands {
         @Option(
                 names = "--data",
                 paramLabel = "DIR",
-                description = "The manager's data folder (env FABRIC_DATA, else /var/lib/fabric).")
+                description = "Data directory of the manager (env FABRIC_DATA). Default: /var/lib/fabric.")
         private @Nullable Path dataDir;
 
         @Mixin
@@ -46,10 +46,12 @@ final class SealingKeyCommands {
             @Option(
                     names = "--new-passphrase-file",
                     paramLabel = "FILE",
-                    description = "The new passphrase is in its first line.")
+                    description = "File whose first line is the new passphrase.")
             private @Nullable Path file;
 
-            @Option(names = "--remove", description = "Leave the sealing key to the mode of its file alone.")
+            @Option(
+                    names = "--remove",
+                    description = "Remove the passphrase. Only file permissions then protect the sealing key.")
             @SuppressWarnings("UnusedVariable") // implied by the absence of a new passphrase file
             private boolean remove;
         }
@@ -57,7 +59,7 @@ final class SealingKeyCommands {
         @Override
         public Integer call() throws IOException {
             if (spec == null) {
-                throw new IllegalStateException("picocli fills this in");
+                throw new IllegalStateException("field was not injected by picocli");
             }
             Path directory = ClientOptions.resolveDataDir(dataDir);
             Path file = change.file;
@@ -66,16 +68,16 @@ final class SealingKeyCommands {
                     .getOut()
                     .println(
                             file == null
-                                    ? "The sealing key is not locked any more; the mode of its file protects it."
-                                    : "The sealing key is locked; 'fabric server run' needs the passphrase from now"
-                                            + " on.");
+                                    ? "Removed the passphrase; only file permissions protect the sealing key now."
+                                    : "Locked the sealing key; 'fabric server run' now requires the passphrase.");
             return 0;
         }
     }
 
     @Command(
             name = "rotate-sealing-key",
-            description = "Seal the cluster's secrets under a new key, which the active managers get and nobody else.",
+            description =
+                    "Re-encrypt the cluster's secrets with a new sealing key that only the active managers receive.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric server rotate-sealing-key --context operator.json")
     static final class RotateCommand extends ApiCommand {
@@ -84,9 +86,9 @@ final class SealingKeyCommands {
             JsonNode response = client.call("POST", "/v1/sealing-key/rotate", null);
             printer.print(
                     response,
-                    () -> "The secrets are sealed under a new key, generation "
-                            + TableCells.text(response, "generation") + ", that "
-                            + response.path("managers").size() + " managers have.\n");
+                    () -> "Re-encrypted the secrets with sealing key generation "
+                            + TableCells.text(response, "generation") + ", held by "
+                            + response.path("managers").size() + " managers.\n");
             return 0;
         }
     }

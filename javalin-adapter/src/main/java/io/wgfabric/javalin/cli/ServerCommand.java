@@ -37,11 +37,11 @@ import picocli.CommandLine.Spec;
 /** Implements {@code fabric server}, which runs and maintains a manager on this host. */
 @Command(
         name = "server",
-        description = "Run a manager on this machine.",
+        description = "Run and maintain a manager on this host.",
         footerHeading = "%nExamples:%n",
         footer = {
-            "  fabric server init                     found a cluster on this machine",
-            "  fabric server join --token TOKEN       add this machine as a manager",
+            "  fabric server init                     create a cluster on this host",
+            "  fabric server join --token TOKEN       add this host as a manager",
         })
 @Subcommands({
     ServerCommand.InitCommand.class,
@@ -98,7 +98,7 @@ final class ServerCommand {
         @Override
         public Integer call() throws Exception {
             if (spec == null) {
-                throw new IllegalStateException("picocli fills this in");
+                throw new IllegalStateException("field was not injected by picocli");
             }
             logOptions.apply();
             var unused = NativeCrypto.install();
@@ -124,12 +124,12 @@ final class ServerCommand {
             stopCommandServer.run();
             Throwable failure = server.haltCause();
             if (removed) {
-                printError(err, "this manager was removed from the cluster; its data folder is of no more use");
+                printError(err, "this manager was removed from the cluster; its data directory can no longer be used");
             } else if (failure != null) {
                 printError(
                         err,
                         "this manager stopped: " + ErrorMessages.oneLine(failure)
-                                + "; look at the disk and the log above, then 'fabric server run'");
+                                + "; check the disk and the log above, then run 'fabric server run'");
             }
             removeHook(shutdownHook);
             return removed || failure != null ? 1 : 0;
@@ -160,7 +160,7 @@ final class ServerCommand {
             try {
                 Runtime.getRuntime().removeShutdownHook(shutdownHook);
             } catch (IllegalStateException e) {
-                LOGGER.log(Level.DEBUG, "the process was told to stop, and stops");
+                LOGGER.log(Level.DEBUG, "Shutdown is already in progress");
             }
         }
 
@@ -179,7 +179,7 @@ final class ServerCommand {
 
     @Command(
             name = "init",
-            description = "Found a cluster with this machine as its first manager, and print how others join.",
+            description = "Create a cluster with this host as its first manager, and print the join commands.",
             footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric server init",
@@ -195,8 +195,8 @@ final class ServerCommand {
                 paramLabel = "mesh|hub",
                 converter = MeshCommand.TopologyConverter.class,
                 defaultValue = "mesh",
-                description = "Who has a tunnel with whom: each with each, or all with the managers; ${DEFAULT-VALUE}"
-                        + " if left out, and 'fabric mesh set' changes it.")
+                description = "Topology: mesh (a tunnel between every pair of nodes) or hub (hub-and-spoke through the"
+                        + " managers). Change it later with 'fabric mesh set'. Default: ${DEFAULT-VALUE}.")
         private Topology topology = Topology.MESH;
 
         @Mixin
@@ -235,24 +235,23 @@ final class ServerCommand {
                 printTokens(server, out);
             } else {
                 // Without a terminal, the output probably goes to a log that others can read, so print no tokens.
-                out.println(
-                        "Add peers with what 'fabric token create --role peer' prints, and managers, two more of which"
-                                + " let any one fail, with 'fabric token create --role manager'.");
+                out.println("To add a peer, run 'fabric token create --role peer'. To tolerate a manager failure,"
+                        + " add two more managers with 'fabric token create --role manager'.");
             }
             out.println();
-            out.println("The admin's credential is " + serverOptions.dataDir().resolve("operator.json")
-                    + "; whoever can read it rules the cluster.");
+            out.println("The admin credential is in " + serverOptions.dataDir().resolve("operator.json")
+                    + "; anyone who can read it has full control of the cluster.");
         }
 
         private static void printTokens(FabricServer server, PrintWriter out) {
             IssuedToken peer = issueToken(server, Role.PEER, 0);
             IssuedToken manager = issueToken(server, Role.MGMT, Limits.MAX_MANAGERS - 1);
-            out.println("Add a peer, any number of them until " + peer.token().expires() + ":");
+            out.println("To add a peer (unlimited uses, expires " + peer.token().expires() + "):");
             out.println();
             out.println("    " + TokenInfo.joinCommand(Role.PEER, peer.text()));
             out.println();
-            out.println("Add a manager, up to " + manager.token().uses() + " until "
-                    + manager.token().expires() + "; two more let any one fail:");
+            out.println("To add a manager (" + manager.token().uses() + " uses, expires "
+                    + manager.token().expires() + "); three managers tolerate one failure:");
             out.println();
             out.println("    " + TokenInfo.joinCommand(Role.MGMT, manager.text()));
         }
@@ -270,7 +269,7 @@ final class ServerCommand {
 
     @Command(
             name = "join",
-            description = "Join a cluster with this machine as one more manager.",
+            description = "Join an existing cluster as an additional manager.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric server join --token TOKEN --name m2")
     static final class JoinCommand extends ManagerLaunchCommand {
@@ -279,8 +278,8 @@ final class ServerCommand {
                 required = true,
                 paramLabel = "TOKEN",
                 defaultValue = "${env:FABRIC_TOKEN}",
-                description = "What 'fabric token create --role manager' printed. In the environment, as FABRIC_TOKEN,"
-                        + " it stays out of the list of processes.")
+                description = "Join token from 'fabric token create --role manager'. Set FABRIC_TOKEN"
+                        + " instead to keep the token out of the process list.")
         private String token = "";
 
         @Mixin
@@ -303,21 +302,21 @@ final class ServerCommand {
         @Override
         void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out) {
             out.println("Manager " + server.self().name() + " has joined cluster "
-                    + server.fabric().view().cluster().orElseThrow().id() + " and has a vote.");
+                    + server.fabric().view().cluster().orElseThrow().id() + " as a voter.");
         }
     }
 
     @Command(
             name = "erase",
-            description =
-                    "Erase the stopped manager of this machine: its tunnel, routing rules, state and keys. The cluster is not told.",
+            description = "Erase the stopped manager on this host: its tunnel, routing"
+                    + " rules, state and keys. Does not notify the cluster.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric server erase --yes")
     static final class EraseCommand implements Callable<Integer> {
         @Mixin
         private PeerCommand.LocalNodeOptions nodeOptions = new PeerCommand.LocalNodeOptions();
 
-        @Option(names = "--yes", description = "Do it; without this nothing is changed.")
+        @Option(names = "--yes", description = "Confirm the erasure. Without this option, nothing is changed.")
         private boolean yes;
 
         @Override
@@ -326,12 +325,13 @@ final class ServerCommand {
             String name = FabricServer.settings(dataDir).name();
             if (!yes) {
                 throw new IOException(
-                        "manager " + name + " may have the last copy of the cluster; back it up, then add --yes");
+                        "manager " + name + " may hold the last copy of the cluster state; back it up, then add --yes");
             }
             FabricServer.erase(dataDir);
             nodeOptions
                     .out()
-                    .println("Manager " + name + " is erased; where its cluster lives on: fabric node remove " + name);
+                    .println("Erased manager " + name + ". If the cluster still exists, run: fabric node remove "
+                            + name);
             nodeOptions.out().flush();
             return 0;
         }
@@ -339,11 +339,11 @@ final class ServerCommand {
 
     @Command(
             name = "run",
-            description = "Start the manager of this machine again; what is left out stays as it was.",
+            description = "Run the existing manager on this host. Omitted options keep their previous values.",
             footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric server run --data /srv/fabric",
-                "  fabric server run --advertise 10.1.0.1 --manager 10.1.0.2   after a move",
+                "  fabric server run --advertise 10.1.0.1 --manager 10.1.0.2   after IP changes",
             })
     static final class RunCommand extends ManagerLaunchCommand {
         @Mixin
@@ -361,7 +361,7 @@ final class ServerCommand {
 
         @Override
         void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out) {
-            out.println("Manager " + server.self().name() + " serves again, at revision "
+            out.println("Manager " + server.self().name() + " is running at revision "
                     + server.fabric().view().revision() + ".");
         }
     }

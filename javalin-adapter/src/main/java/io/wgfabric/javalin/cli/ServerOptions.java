@@ -22,67 +22,71 @@ final class ServerOptions {
     @Option(
             names = "--name",
             paramLabel = "NAME",
-            description = "The node's name, of a new manager alone; the host's by default.")
+            description = "Node name, for a new manager only. Default: the hostname.")
     private @Nullable String name;
 
     @Option(
             names = "--advertise",
             paramLabel = "HOST[:PORT]",
-            description = "Where others reach this manager; this machine's address by default.")
+            description = "Address at which other nodes reach this manager, e.g."
+                    + " m1.example.net. Default: this host's IP address.")
     private @Nullable String advertise;
 
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            description = "Where all of it is kept (env FABRIC_DATA, else /var/lib/fabric).")
+            description = "Data directory of the manager (env FABRIC_DATA). Default: /var/lib/fabric.")
     private @Nullable Path dataDir;
 
     @Option(
             names = "--sealing-key",
             paramLabel = "FILE",
-            description = "The file that opens the cluster's secrets; sealing.key in the data folder by default.")
+            description =
+                    "File with the key that encrypts the cluster's secrets. Default: sealing.key in the data directory.")
     private @Nullable Path sealingKey;
 
-    @Option(names = "--bind", paramLabel = "ADDRESS", description = "Where to listen; everywhere by default.")
+    @Option(names = "--bind", paramLabel = "ADDRESS", description = "IP address to listen on. Default: all addresses.")
     private @Nullable String bind;
 
-    @Option(names = "--port", paramLabel = "PORT", description = "REST, TCP; 7443 by default.")
+    @Option(names = "--port", paramLabel = "PORT", description = "TCP port for the REST API. Default: 7443.")
     private @Nullable Integer port;
 
-    @Option(names = "--replication-port", paramLabel = "PORT", description = "Between managers, TCP; 7800 by default.")
+    @Option(
+            names = "--replication-port",
+            paramLabel = "PORT",
+            description = "TCP port for Raft replication between managers. Default: 7800.")
     private @Nullable Integer replicationPort;
 
-    @Option(names = "--wireguard-port", paramLabel = "PORT", description = "WireGuard, UDP; 51820 by default.")
+    @Option(names = "--wireguard-port", paramLabel = "PORT", description = "UDP port for WireGuard. Default: 51820.")
     private @Nullable Integer wireguardPort;
 
     @Option(
             names = "--spare-port",
             paramLabel = "PORT",
-            description = "WireGuard while keys rotate, UDP; the one after --wireguard-port by default.")
+            description = "UDP port for WireGuard during key rotation. Default: --wireguard-port + 1.")
     private @Nullable Integer sparePort;
 
     @Option(
             names = "--stun-port",
             paramLabel = "PORT",
-            description = "Answer STUN there, UDP, such as 3478; nowhere by default.")
+            description = "UDP port on which to serve STUN, e.g. 3478. Default: disabled.")
     private @Nullable Integer stunPort;
 
     @Option(
             names = "--interface",
             paramLabel = "NAME",
-            description = "The WireGuard interface, of a new manager alone; wgf0 by default.")
+            description = "WireGuard interface name, for a new manager only. Default: wgf0.")
     private @Nullable String interfaceName;
 
-    @Option(names = "--no-tunnel", description = "Take no part in the mesh; then no root is needed.")
+    @Option(names = "--no-tunnel", description = "Run without a WireGuard interface, which does not require root.")
     private boolean noTunnel;
 
     @Option(
             names = "--election-timeout",
             paramLabel = "MILLIS",
             defaultValue = "${env:FABRIC_ELECTION_TIMEOUT}",
-            description =
-                    "How long a manager goes without hearing the leader before it asks for votes, the same for all"
-                            + " managers (env FABRIC_ELECTION_TIMEOUT). If left out it fits itself to the network.")
+            description = "Raft election timeout in milliseconds; use the same value on all managers"
+                    + " (env FABRIC_ELECTION_TIMEOUT). Default: adapts to the network.")
     private @Nullable Integer electionTimeout;
 
     /**
@@ -93,8 +97,8 @@ final class ServerOptions {
             return ReplicatedLogFactory::jgroups;
         }
         if (electionTimeout < MIN_ELECTION_TIMEOUT_MILLIS || electionTimeout > MAX_ELECTION_TIMEOUT_MILLIS) {
-            throw new IllegalArgumentException("--election-timeout lies between " + MIN_ELECTION_TIMEOUT_MILLIS
-                    + " and " + MAX_ELECTION_TIMEOUT_MILLIS + " ms, not " + electionTimeout);
+            throw new IllegalArgumentException("--election-timeout must be between " + MIN_ELECTION_TIMEOUT_MILLIS
+                    + " and " + MAX_ELECTION_TIMEOUT_MILLIS + " ms, but was " + electionTimeout);
         }
         return ReplicatedLogFactory.jgroups(Duration.ofMillis(electionTimeout));
     }

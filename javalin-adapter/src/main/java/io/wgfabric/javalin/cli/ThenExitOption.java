@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 final class ThenExitOption {
     @Option(
             names = "--then-exit",
-            description = "End once this node is a member, and leave it to 'run' or to systemd to serve.")
+            description = "Exit once this node is a cluster member. Start it later with 'run' or systemd.")
     private boolean enabled;
 
     boolean isEnabled() {

@@ -7,7 +7,7 @@ import tools.jackson.databind.JsonNode;
 /** Implements {@code fabric time}, which manages the cluster time that governs token and quarantine expiry. */
 @Command(
         name = "time",
-        description = "Show the cluster's time, and set it right after a clock was wrong.",
+        description = "Show the cluster time, or correct it after a clock error.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric time show", "  fabric time set"})
 @Subcommands({TimeCommand.ShowCommand.class, TimeCommand.SetCommand.class})
@@ -15,7 +15,7 @@ final class TimeCommand {
 
     @Command(
             name = "show",
-            description = "Show the cluster's time, and what the managers' clocks agree on.",
+            description = "Show the cluster time and the time that the managers' clocks agree on.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric time show -o json")
     static final class ShowCommand extends ApiCommand {
@@ -25,11 +25,11 @@ final class TimeCommand {
             JsonNode time = status.path("time");
             printer.print(
                     time,
-                    () -> "Cluster   " + TableCells.text(time, "state") + '\n'
-                            + "Managers  " + TableCells.text(time, "agreed") + '\n'
-                            + "Offset    " + TableCells.text(time, "offsetMillis") + " ms, of "
+                    () -> "Cluster   " + TableCells.text(time, "state") + '\n' + "Managers  "
+                            + TableCells.text(time, "agreed") + '\n' + "Offset    "
+                            + TableCells.text(time, "offsetMillis") + " ms on "
                             + TableCells.text(status.path("manager"), "name") + '\n'
-                            + (time.has("trouble") ? "Trouble   " + TableCells.text(time, "trouble") + '\n' : ""));
+                            + (time.has("trouble") ? "Problem   " + TableCells.text(time, "trouble") + '\n' : ""));
             return 0;
         }
     }
@@ -37,9 +37,9 @@ final class TimeCommand {
     @Command(
             name = "set",
             description = {
-                "Set the cluster's time to what its managers' clocks agree on.",
-                "What began later than that, by a clock that was wrong, begins now and lasts as long as it was to last."
-                        + " For admins."
+                "Reset the cluster time to the time that the managers' clocks agree on.",
+                "Tokens, quarantines and other periods that a wrong clock dated in the"
+                        + " future start now and keep their duration. Requires the admin role."
             },
             footerHeading = "%nExamples:%n",
             footer = "  fabric time set")
@@ -52,12 +52,12 @@ final class TimeCommand {
         }
 
         private static String format(JsonNode response) {
-            StringBuilder out = new StringBuilder("the cluster's time was " + TableCells.text(response, "before")
-                    + " and is " + TableCells.text(response, "now") + '\n');
+            StringBuilder out = new StringBuilder("Changed the cluster time from " + TableCells.text(response, "before")
+                    + " to " + TableCells.text(response, "now") + '\n');
             for (JsonNode name : response.path("letIn")) {
-                out.append("the quarantine of ")
+                out.append("The quarantine of ")
                         .append(name.asString())
-                        .append(" had ended too early; if it should last: fabric node quarantine ")
+                        .append(" ended too early. To reinstate it, run: fabric node quarantine ")
                         .append(name.asString())
                         .append('\n');
             }

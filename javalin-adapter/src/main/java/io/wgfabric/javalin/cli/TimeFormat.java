@@ -31,7 +31,7 @@ final class TimeFormat {
     static Duration parseDuration(String text) {
         Matcher matcher = DURATION_PATTERN.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException("'" + text + "' is not a time such as 90s, 15m, 1h or 7d");
+            throw new IllegalArgumentException("'" + text + "' is not a valid duration; use e.g. 90s, 15m, 1h or 7d");
         }
         long number = Long.parseLong(matcher.group(1));
         return switch (matcher.group(2)) {
@@ -56,8 +56,8 @@ final class TimeFormat {
             try {
                 return OffsetDateTime.parse(text).toInstant();
             } catch (DateTimeException e) {
-                throw new TypeConversionException("'" + text + "' is not a moment such as 2026-03-01T08:00:00Z or"
-                        + " 2026-03-01T09:00:00+01:00");
+                throw new TypeConversionException("'" + text
+                        + "' is not a valid timestamp; use e.g. 2026-03-01T08:00:00Z or 2026-03-01T09:00:00+01:00");
             }
         }
     }

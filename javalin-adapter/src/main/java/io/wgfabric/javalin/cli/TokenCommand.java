@@ -23,7 +23,7 @@ import tools.jackson.databind.JsonNode;
 /** Implements {@code fabric token}, which manages join tokens. */
 @Command(
         name = "token",
-        description = "Make, list and revoke join tokens.",
+        description = "Create, list and revoke join tokens.",
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric token create --role peer",
@@ -73,15 +73,15 @@ final class TokenCommand {
                     return uses;
                 }
             } catch (NumberFormatException e) {
-                throw new TypeConversionException("'" + text + "' is neither a number nor 'unlimited'");
+                throw new TypeConversionException("'" + text + "' must be a number or 'unlimited'");
             }
-            throw new TypeConversionException("a token has at least one use; for any number say 'unlimited'");
+            throw new TypeConversionException("must be at least 1, or 'unlimited'");
         }
     }
 
     @Command(
             name = "create",
-            description = "Make a join token and print the line to run on the machine that shall join.",
+            description = "Create a join token and print the command to run on the joining host.",
             footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric token create --role peer",
@@ -97,15 +97,15 @@ final class TokenCommand {
                 required = true,
                 paramLabel = "ROLE",
                 converter = RoleConverter.class,
-                description = "peer, device or manager (also: mgmt).")
+                description = "Role of the joining node: peer, device or manager (alias: mgmt).")
         private Role role = Role.PEER;
 
         @Option(
                 names = "--ttl",
-                paramLabel = "TIME",
+                paramLabel = "DURATION",
                 defaultValue = "1h",
                 converter = TimeFormat.DurationConverter.class,
-                description = "How long it admits: 90s, 15m, 1h, 7d; 1h if left out.")
+                description = "Token lifetime, e.g. 15m or 7d. Default: 1h.")
         private Duration ttl = Duration.ofHours(1);
 
         @Option(
@@ -113,38 +113,44 @@ final class TokenCommand {
                 paramLabel = "N",
                 defaultValue = "1",
                 converter = UsesConverter.class,
-                description = "How many nodes it admits, or 'unlimited'; 1 if left out.")
+                description = "Number of nodes that can join with the token, or 'unlimited'. Default: 1.")
         private int uses = 1;
 
-        @Option(names = "--tag", paramLabel = "TAG", description = "A tag for the nodes that join with it; repeatable.")
+        @Option(
+                names = "--tag",
+                paramLabel = "TAG",
+                description = "Tag to assign to joining nodes, e.g. site=berlin. Repeatable.")
         private List<String> tags = List.of();
 
         @Option(
                 names = "--address",
                 paramLabel = "IP",
                 converter = AddressConverter.class,
-                description = "A fixed overlay address for the one node.")
+                description = "Fixed overlay address for the single joining node. Default: allocated from the pool.")
         private @Nullable Address address;
 
-        @Option(names = "--ephemeral", description = "Nodes that join with it go when they have been away for long.")
+        @Option(
+                names = "--ephemeral",
+                description =
+                        "Make joining nodes ephemeral: they are removed after being offline for the grace period.")
         private boolean ephemeral;
 
         @Option(
                 names = "--grace",
-                paramLabel = "TIME",
+                paramLabel = "DURATION",
                 converter = TimeFormat.DurationConverter.class,
-                description = "How long ephemeral nodes may be away; 5m if left out.")
+                description = "How long an ephemeral node may be offline before it is removed. Default: 5m.")
         private @Nullable Duration grace;
 
         @Option(
                 names = "--not-before",
-                paramLabel = "WHEN",
+                paramLabel = "TIMESTAMP",
                 converter = TimeFormat.InstantConverter.class,
-                description = "From when it admits: 2026-03-01T08:00:00Z; from now on if left out. --ttl counts from"
-                        + " then.")
+                description = "Time at which the token becomes valid and --ttl starts,"
+                        + " e.g. 2026-03-01T08:00:00Z. Default: now.")
         private @Nullable Instant notBefore;
 
-        @Option(names = "--needs-approval", description = "Nodes that join with it wait for 'fabric node approve'.")
+        @Option(names = "--needs-approval", description = "Keep joining nodes pending until 'fabric node approve'.")
         private boolean needsApproval;
 
         @Override
@@ -175,15 +181,14 @@ final class TokenCommand {
             String quantity = uses == 0
                     ? "any number of " + roleName + "s"
                     : uses == 1 ? "one " + roleName : uses + " " + roleName + "s";
-            return "Token " + token.path("id").asString() + " admits " + quantity + " until "
-                    + token.path("expires").asString()
-                    + (notYetValid ? ", from " + token.path("notBefore").asString() + " on" : "")
-                    + ".\n"
+            return "Token " + token.path("id").asString() + " admits " + quantity
+                    + (notYetValid ? " from " + token.path("notBefore").asString() : "") + " until "
+                    + token.path("expires").asString() + ".\n"
                     + (token.path("needsApproval").asBoolean()
-                            ? "Each node waits until an operator runs: fabric node approve NODE\n"
+                            ? "Each node stays pending until an operator runs: fabric node approve NODE\n"
                             : "")
-                    + (device ? "Open on the device" : "Run on the machine") + " that shall join:\n\n    " + joinCommand
-                    + "\n\n"
+                    + (device ? "Open this link on the device" : "Run this command on the joining host") + ":\n\n    "
+                    + joinCommand + "\n\n"
                     + (device && Terminal.isStdoutTty()
                             ? QrImage.of(joinCommand).map(QrImage::text).orElse("")
                             : "");
@@ -193,7 +198,7 @@ final class TokenCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List the join tokens, without what admits.",
+            description = "List join tokens. Their secrets are not shown.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric token list", "  fabric token list -o wide"})
     static final class ListCommand extends ApiCommand {
@@ -207,11 +212,11 @@ final class TokenCommand {
 
     @Command(
             name = "show",
-            description = "Show one token and which nodes joined with it.",
+            description = "Show a join token and the nodes that joined with it.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric token show t-0123456789abc")
     static final class ShowCommand extends ApiCommand {
-        @Parameters(paramLabel = "ID", description = "The token's id.")
+        @Parameters(paramLabel = "ID", description = "Token ID.")
         private String id = "";
 
         @Override
@@ -224,14 +229,14 @@ final class TokenCommand {
 
     @Command(
             name = "revoke",
-            description = "Make a token admit nobody any more.",
+            description = "Revoke a join token so that no more nodes can join with it.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric token revoke t-0123456789abc --cascade")
     static final class RevokeCommand extends ApiCommand {
-        @Parameters(paramLabel = "ID", description = "The token's id.")
+        @Parameters(paramLabel = "ID", description = "Token ID.")
         private String id = "";
 
-        @Option(names = "--cascade", description = "Also quarantine the nodes that joined with it.")
+        @Option(names = "--cascade", description = "Also quarantine the nodes that joined with the token.")
         private boolean cascade;
 
         @Mixin
@@ -240,13 +245,13 @@ final class TokenCommand {
         @Override
         public Integer call() throws IOException {
             if (cascade) {
-                confirmation.require("Revoke token " + id + ", and cut off all nodes that joined with it?");
+                confirmation.require("Revoke token " + id + " and quarantine all nodes that joined with it?");
             }
             JsonNode token = client.call("DELETE", "/v1/tokens/" + encode(id) + "?cascade=" + cascade, null);
             printer.print(
                     token,
-                    () -> "Token " + token.path("id").asString() + " is revoked"
-                            + (cascade ? ", and the nodes that joined with it are quarantined" : "") + ".\n");
+                    () -> "Revoked token " + token.path("id").asString()
+                            + (cascade ? " and quarantined the nodes that joined with it" : "") + ".\n");
             return 0;
         }
     }
@@ -277,7 +282,7 @@ final class TokenCommand {
                         TimeFormat.formatRelative(token.path("notBefore").asString(""), now),
                         TableCells.text(token, "address"),
                         token.path("ephemeral").asBoolean() ? "yes" : "no",
-                        token.path("needsApproval").asBoolean() ? "needed" : "no"));
+                        token.path("needsApproval").asBoolean() ? "required" : "no"));
             }
             table.row(row);
         }

@@ -28,8 +28,8 @@ final class WatchOption {
 
     @Option(
             names = "--watch",
-            description = "Show it again when it changes, until interrupted: in place on a terminal, else below; with"
-                    + " -o json, a line each time.")
+            description = "Keep running and print again on every change. Redraws the screen"
+                    + " on a terminal; with -o json, prints one line per change.")
     private boolean watch;
 
     /** A request to the manager API that can be repeated. */
@@ -73,7 +73,7 @@ final class WatchOption {
         out.print(text);
         out.flush();
         if (out.checkError()) {
-            throw new IOException("nobody reads what is printed any more");
+            throw new IOException("standard output was closed");
         }
     }
 

@@ -43,7 +43,7 @@ final class YamlCodec {
             if (tree instanceof ObjectNode mapping) {
                 return mapping;
             }
-            throw new IllegalArgumentException(file + " has no keys such as '" + exampleKey + ":'");
+            throw new IllegalArgumentException(file + " must be a mapping with keys such as '" + exampleKey + ":'");
         } catch (JacksonException e) {
             String line =
                     e.getLocation() == null ? "" : ", line " + e.getLocation().getLineNr();
@@ -57,7 +57,7 @@ final class YamlCodec {
             return Json.mapper().treeToValue(tree, type);
         } catch (JacksonException e) {
             String reason = e instanceof ValueInstantiationException && e.getCause() instanceof RuntimeException cause
-                    ? (cause instanceof NullPointerException ? "a value is missing" : cause.getMessage())
+                    ? (cause instanceof NullPointerException ? "a required value is missing" : cause.getMessage())
                     : e.getOriginalMessage().replaceAll(" \\(class [\\w.$]+\\), not marked as ignorable", "");
             throw new IllegalArgumentException(
                     file + ": " + e.getPathReference().replaceAll("[\\w.$]+\\[", "[") + " " + reason, e);

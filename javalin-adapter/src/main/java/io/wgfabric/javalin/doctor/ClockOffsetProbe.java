@@ -101,7 +101,7 @@ final class ClockOffsetProbe {
 
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-            throw new CertificateException("this is a client");
+            throw new CertificateException("this trust manager does not verify client certificates");
         }
 
         @Override

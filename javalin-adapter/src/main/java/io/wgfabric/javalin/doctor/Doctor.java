@@ -62,7 +62,7 @@ public final class Doctor {
         try {
             installation = NodeInstallation.load(dataDir);
         } catch (IOException | RuntimeException e) {
-            add(Finding.failed("data", dataDir + " cannot be read", String.valueOf(e.getMessage())));
+            add(Finding.failed("data", "cannot read " + dataDir, String.valueOf(e.getMessage())));
             installation = new NodeInstallation(dataDir, null, null);
         }
         if (installation.node() != null || operatorFile == null) {
@@ -83,7 +83,7 @@ public final class Doctor {
                 checkManagers(installation, connection);
             }
         } catch (IOException | CryptoException e) {
-            add(Finding.failed("manager", "none can be asked", String.valueOf(e.getMessage())));
+            add(Finding.failed("manager", "cannot query any manager", String.valueOf(e.getMessage())));
         }
     }
 
@@ -118,8 +118,7 @@ public final class Doctor {
                 findings.addAll(HostChecks.checkPermissions(HostProbe.fileModes(installation.privatePaths())));
             }
         } catch (IOException e) {
-            add(Finding.failed(
-                    "disk", installation.dataDir() + " cannot be looked at", String.valueOf(e.getMessage())));
+            add(Finding.failed("disk", "cannot inspect " + installation.dataDir(), String.valueOf(e.getMessage())));
         }
     }
 
@@ -160,10 +159,10 @@ public final class Doctor {
                 add(NodeChecks.checkInterface(
                         new InterfaceState(name, HostProbe.hasInterface(name), port, HostProbe.isUdpPortInUse(port)),
                         installation.startCommand()));
-                connect(node, identity, installation.startCommand());
+                checkRouting(node, identity, installation.startCommand());
             }
         } catch (IOException | RuntimeException e) {
-            add(Finding.failed("node", "its files cannot be read", String.valueOf(e.getMessage())));
+            add(Finding.failed("node", "cannot read the node's files", String.valueOf(e.getMessage())));
         }
     }
 
@@ -244,7 +243,7 @@ public final class Doctor {
         }
     }
 
-    private void connect(NodeStore node, NodeStore.Identity identity, String startCommand) {
+    private void checkRouting(NodeStore node, NodeStore.Identity identity, String startCommand) {
         try {
             Netmap netmap = LocalStatus.netmap(node, identity);
             add(NodeChecks.checkRouting(
@@ -271,7 +270,7 @@ public final class Doctor {
             LocalStatus.firewallConflicts(netmap, identity)
                     .forEach(conflict -> add(NodeChecks.firewallFinding(conflict)));
         } catch (IOException e) {
-            add(Finding.failed("way", "this node has no configuration", String.valueOf(e.getMessage())));
+            add(Finding.failed("way", "this node has no netmap", String.valueOf(e.getMessage())));
         }
     }
 
@@ -290,7 +289,8 @@ public final class Doctor {
             String body = client.call("GET", "/v1/nodes/" + identity.node(), null, String.class);
             add(ManagerChecks.checkNodeStatus(Json.mapper().readTree(body), installation.startCommand()));
         } catch (ControlException e) {
-            add(Finding.failed("node", "the managers say nothing of it", String.valueOf(e.getMessage())));
+            add(Finding.failed(
+                    "node", "cannot get this node's status from the managers", String.valueOf(e.getMessage())));
         }
     }
 

@@ -41,22 +41,24 @@ final class HostChecks {
     /** @param tunnel whether the node has, or will have, a WireGuard interface */
     static Finding checkPrivileges(ProcessPrivileges privileges, boolean tunnel) {
         if (!tunnel) {
-            return ok("root", "a manager without a tunnel needs no right of the system");
+            return ok("root", "a manager without a tunnel needs no privileges");
         }
         if (privileges.netAdmin()) {
             return ok(
                     "root",
-                    privileges.uid() == 0 ? "this is root" : "user " + privileges.uid() + " may make interfaces");
+                    privileges.uid() == 0
+                            ? "running as root"
+                            : "user " + privileges.uid() + " can create network interfaces");
         }
         return privileges.uid() == 0
                 ? failed(
                         "root",
-                        "root may not make interfaces here (CAP_NET_ADMIN)",
-                        "give the container that right, with --cap-add NET_ADMIN")
+                        "root lacks CAP_NET_ADMIN and cannot create network interfaces",
+                        "start the container with --cap-add NET_ADMIN")
                 : failed(
                         "root",
-                        "this is user " + privileges.uid() + ", not root",
-                        "repeat it as root, and run the node so");
+                        "running as user " + privileges.uid() + ", not root",
+                        "run this command and the node as root");
     }
 
     static List<Finding> checkPrograms(WireGuardBackends.HostCapabilities capabilities) {
@@ -64,15 +66,15 @@ final class HostChecks {
         findings.add(
                 capabilities.hasIp()
                         ? ok("ip", "installed")
-                        : failed("ip", "the program ip is not installed", "install the package iproute2"));
+                        : failed("ip", "the ip command is not installed", "install the package iproute2"));
         if (capabilities.hasWg()) {
             findings.add(ok("wg", "installed"));
         } else if (capabilities.hasKernelSupport()) {
-            findings.add(failed("wg", "the program wg is not installed", "install the package wireguard-tools"));
+            findings.add(failed("wg", "the wg command is not installed", "install the package wireguard-tools"));
         } else {
             findings.add(warning(
                     "wg",
-                    "the program wg is not installed, so nobody can look at the interface",
+                    "the wg command is not installed, so the interface cannot be inspected",
                     "install the package wireguard-tools"));
         }
         findings.addAll(checkWireGuard(capabilities));
@@ -81,16 +83,16 @@ final class HostChecks {
 
     private static List<Finding> checkWireGuard(WireGuardBackends.HostCapabilities capabilities) {
         if (capabilities.hasKernelSupport()) {
-            return List.of(ok("wireguard", "the kernel has it"));
+            return List.of(ok("wireguard", "kernel WireGuard is available"));
         }
         Finding program = capabilities.hasUserspace()
                 ? checkUserspace(capabilities)
                 : failed(
                         "wireguard",
-                        "the kernel has none, and " + capabilities.implementation() + " is not installed",
+                        "kernel WireGuard is unavailable and " + capabilities.implementation() + " is not installed",
                         "modprobe wireguard, or install the package wireguard-go");
         Finding device = capabilities.hasTun()
-                ? ok("tun", "/dev/net/tun is there")
+                ? ok("tun", "/dev/net/tun exists")
                 : failed("tun", "/dev/net/tun is missing", "modprobe tun; for a container, --device /dev/net/tun");
         return List.of(program, device);
     }
@@ -102,20 +104,21 @@ final class HostChecks {
         if (versionKnown && old && !needsOld) {
             return warning(
                     "wireguard",
-                    "wireguard-go " + capabilities.version() + " carries a fifth of what a newer one does",
-                    "on Debian 12 add its backports, 'apt install -t bookworm-backports wireguard-go', and reboot");
+                    "wireguard-go " + capabilities.version() + " has a fifth of the throughput of newer versions",
+                    "on Debian 12, enable backports, run 'apt install -t"
+                            + " bookworm-backports wireguard-go' and reboot");
         }
         if (versionKnown && !old && needsOld) {
             String defect = capabilities.hasIpv6()
-                    ? " loses packets to peers on IPv6 while it has others on IPv4"
-                    : " answers from this host's first address, also if it was asked at another one";
+                    ? " drops packets to IPv6 peers when it also has IPv4 peers"
+                    : " replies from this host's primary address even when contacted at a secondary one";
             return warning(
                     "wireguard",
                     "wireguard-go " + capabilities.version() + defect,
-                    "modprobe wireguard, or install that of Debian 12 itself under the name "
+                    "modprobe wireguard, or install Debian 12's stock wireguard-go as "
                             + WireGuardBackends.WIREGUARD_GO_2022);
         }
-        return ok("wireguard", capabilities.implementation() + " does it, since the kernel has none");
+        return ok("wireguard", "using " + capabilities.implementation() + " because kernel WireGuard is unavailable");
     }
 
     /**
@@ -130,8 +133,8 @@ final class HostChecks {
         return slow && lines.contains("generic-receive-offload: on")
                 ? List.of(warning(
                         "offloads",
-                        link + " forwards UDP packet by packet, which costs this router throughput",
-                        "ethtool -K " + link + " rx-udp-gro-forwarding on rx-gro-list off, now and at each boot"))
+                        "UDP GRO forwarding is not optimally configured on " + link + ", which reduces throughput",
+                        "run 'ethtool -K " + link + " rx-udp-gro-forwarding on rx-gro-list off' now and at every boot"))
                 : List.of();
     }
 
@@ -143,12 +146,12 @@ final class HostChecks {
      */
     static Finding checkInotify(int available) {
         if (available >= REQUIRED_INOTIFY_INSTANCES) {
-            return ok("limits", "there are instances of inotify for wireguard-go");
+            return ok("limits", "enough inotify instances are available for wireguard-go");
         }
-        String remedy = "raise the limit of all that this user runs: sysctl -w fs.inotify.max_user_instances=1024";
+        String remedy = "raise the per-user limit: sysctl -w fs.inotify.max_user_instances=1024";
         return available == 0
-                ? failed("limits", "no instance of inotify is left, so wireguard-go cannot start", remedy)
-                : warning("limits", "one instance of inotify is left, and two are needed while keys rotate", remedy);
+                ? failed("limits", "no inotify instances are available, so wireguard-go cannot start", remedy)
+                : warning("limits", "only one inotify instance is available, but key rotation needs two", remedy);
     }
 
     /**
@@ -160,7 +163,7 @@ final class HostChecks {
         if (limits.isEmpty()) {
             return List.of();
         }
-        String message = nodes + " nodes, and the kernel keeps " + Collections.min(limits.values()) + " neighbours";
+        String message = nodes + " nodes, neighbor table limit " + Collections.min(limits.values());
         String remedy = limits.entrySet().stream()
                 .filter(limit -> limit.getValue() <= nodes)
                 .map(limit -> " " + limit.getKey() + "=" + 2 * nodes)
@@ -170,8 +173,8 @@ final class HostChecks {
 
     /** @param freeBytes the space available to the current user */
     static Finding checkDisk(Path directory, long freeBytes) {
-        String message = freeBytes / (1 << 20) + " MiB are free for " + directory;
-        String remedy = "free the disk, or move the folder; a manager stops when it cannot write";
+        String message = freeBytes / (1 << 20) + " MiB free in " + directory;
+        String remedy = "free up disk space or move the directory; a manager stops if it cannot write";
         if (freeBytes < MIN_FREE_BYTES) {
             return failed("disk", message, remedy);
         }
@@ -191,13 +194,16 @@ final class HostChecks {
             boolean writable = NON_OWNER_WRITE.stream().anyMatch(exposed::contains);
             if (mode.isDirectory() && !writable) {
                 // Only a warning: the files have their own permissions, and volumes are often mounted this way.
-                findings.add(warning("rights", "others may look into " + mode.path(), remedy));
+                findings.add(warning("rights", mode.path() + " is accessible to other users", remedy));
             } else {
-                findings.add(failed("rights", "others may " + (writable ? "change " : "read ") + mode.path(), remedy));
+                findings.add(failed(
+                        "rights",
+                        mode.path() + " is " + (writable ? "writable" : "readable") + " by other users",
+                        remedy));
             }
         }
         return findings.isEmpty()
-                ? List.of(ok("rights", modes.size() + " files and folders, for their owner alone"))
+                ? List.of(ok("rights", modes.size() + " files and directories are accessible only to their owner"))
                 : findings;
     }
 }

@@ -61,7 +61,7 @@ final class HostProbe {
             existing = existing.getParent();
         }
         if (existing == null || existing.toFile().getTotalSpace() == 0) {
-            throw new IOException("cannot read the free disk space");
+            throw new IOException("cannot determine free disk space");
         }
         return existing.toFile().getUsableSpace();
     }

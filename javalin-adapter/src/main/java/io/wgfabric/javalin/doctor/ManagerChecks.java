@@ -89,50 +89,59 @@ final class ManagerChecks {
     static Finding checkReachability(ManagerReport report) {
         ControlException error = report.error();
         if (error == null) {
-            return ok("manager", report.name() + " answers at " + report.address());
+            return ok("manager", report.name() + " is reachable at " + report.address());
         }
         if (error.isRejection()) {
-            return failed("manager", report.address() + " refuses", String.valueOf(error.getMessage()));
+            return failed("manager", report.address() + " rejected the request", String.valueOf(error.getMessage()));
         }
         if (error.slug().equals("untrusted") && report.clockOffset() != null) {
             // A manager that reported its time has proved that it belongs to the cluster.
             if (report.clockOffset().abs().compareTo(CLOCK_SKEW_LIMIT) < 0) {
                 return failed(
                         "manager",
-                        "the certificate of " + report.address() + " is not valid now, though its clock is right",
-                        "start that manager again, and it renews");
+                        "the certificate of " + report.address()
+                                + " is expired or not yet valid, although its clock is correct",
+                        "restart that manager to renew it");
             }
             return failed(
                     "manager",
-                    "the certificate of " + report.address() + " is not valid now, by the clock here",
-                    "mend the clock");
+                    "the certificate of " + report.address()
+                            + " is expired or not yet valid according to the local clock",
+                    "correct the clock");
         }
         if (error.slug().equals("untrusted")) {
             return failed(
                     "manager",
-                    report.address() + " does not prove to be of this cluster",
-                    "look who has that port (" + error.getMessage() + ")");
+                    "cannot verify that " + report.address() + " belongs to this cluster",
+                    "check which process is using that port (" + error.getMessage() + ")");
         }
         return failed(
                 "manager",
-                "none answers at " + report.address(),
-                "start it, let the port through, or 'fabric node remove' it");
+                "no response from " + report.address(),
+                "start the manager, open the port, or remove it with 'fabric node remove'");
     }
 
     static Finding checkClock(ManagerReport report) {
         Duration clockOffset = report.clockOffset();
         if (clockOffset == null) {
-            return warning("clock", report.name() + " tells no time", "compare the clocks by hand, with date");
+            return warning(
+                    "clock", report.name() + " did not report its time", "compare the clocks manually with 'date'");
         }
         Duration skew = clockOffset.abs();
         if (skew.compareTo(CLOCK_SKEW_WARNING) < 0) {
-            return ok("clock", report.name() + " has the same time");
+            return ok("clock", "in sync with " + report.name());
         }
-        String message = "this machine is " + formatSkew(skew) + (clockOffset.isNegative() ? " ahead of " : " behind ")
-                + report.name();
+        String message = "this host's clock is " + formatSkew(skew)
+                + (clockOffset.isNegative() ? " ahead of " : " behind ") + report.name();
         return skew.compareTo(CLOCK_SKEW_LIMIT) < 0
-                ? warning("clock", message, "set both by NTP; from 5 minutes on certificates are refused")
-                : failed("clock", message, "set both by NTP; certificates are refused from 5 minutes on");
+                ? warning(
+                        "clock",
+                        message,
+                        "sync both with NTP before the skew reaches 5 minutes and certificates are rejected")
+                : failed(
+                        "clock",
+                        message,
+                        "sync both with NTP; certificates are rejected at a skew of 5 minutes or more");
     }
 
     /** Checks the managers' clocks against each other and against the cluster time. */
@@ -148,8 +157,8 @@ final class ManagerChecks {
                 findings.add(failed(
                         "clock",
                         "the clock of " + report.name() + " is " + formatSkew(offset.abs())
-                                + (offset.isNegative() ? " behind" : " ahead of") + " the other managers'",
-                        "set it by NTP"));
+                                + (offset.isNegative() ? " behind" : " ahead of") + " the other managers",
+                        "sync it with NTP"));
             }
             if (time.has("agreed")) {
                 Duration lead = Duration.between(
@@ -161,9 +170,9 @@ final class ManagerChecks {
         if (clusterLead.compareTo(ClusterClock.MAX_SKEW) > 0) {
             findings.add(failed(
                     "time",
-                    "the cluster's time is " + formatSkew(clusterLead)
-                            + " ahead of its managers' clocks, so nothing expires",
-                    "if they are right, fabric time set"));
+                    "the cluster time is " + formatSkew(clusterLead)
+                            + " ahead of the managers' clocks, so nothing expires",
+                    "if the clocks are correct, run 'fabric time set'"));
         }
         return findings;
     }
@@ -205,8 +214,8 @@ final class ManagerChecks {
         if (responding.stream().noneMatch(report -> knowsLeader(report.status()))) {
             findings.add(failed(
                     STATE_CHECK,
-                    "nobody leads, so nothing is decided",
-                    "start more managers, and open 7800/tcp between them"));
+                    "the cluster has no leader and cannot commit changes",
+                    "start enough managers for a quorum and open 7800/tcp between them"));
         }
         findings.addAll(checkDigests(responding));
         return findings;
@@ -230,8 +239,8 @@ final class ManagerChecks {
                         .collect(Collectors.joining(", "));
                 findings.add(failed(
                         STATE_CHECK,
-                        "at revision " + group.getKey().revision() + " " + digests,
-                        "replace the one that differs from the others (docs/RUNBOOK.md)"));
+                        "state digests differ at revision " + group.getKey().revision() + " (" + digests + ")",
+                        "replace the diverged manager (see docs/RUNBOOK.md)"));
             }
         }
         StateVersion newest = byStateVersion.lastKey();
@@ -240,8 +249,8 @@ final class ManagerChecks {
             String names = group.getValue().stream().map(ManagerReport::name).collect(Collectors.joining(", "));
             findings.add(warning(
                     STATE_CHECK,
-                    names + " is behind, at revision " + group.getKey().revision() + " of " + newest.revision(),
-                    "wait; if it gets no nearer, start it again"));
+                    names + " is lagging at revision " + group.getKey().revision() + " of " + newest.revision(),
+                    "wait, and restart it if it does not catch up"));
         }
         if (findings.isEmpty()) {
             int count = responding.size();
@@ -249,7 +258,7 @@ final class ManagerChecks {
                     STATE_CHECK,
                     "revision " + newest.revision() + ", digest "
                             + abbreviate(responding.get(0).digest())
-                            + (count == 1 ? " at one manager" : " at " + count + " managers")));
+                            + (count == 1 ? " on 1 manager" : " on " + count + " managers")));
         }
         return findings;
     }
@@ -277,14 +286,11 @@ final class ManagerChecks {
                 cause.startsWith(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
                         ? failed("node", name + " " + cause.split(": ", 2)[0], cause.split(": ", 2)[1])
                         : ok("node", name + " is online");
-            case "pending" -> warning("node", name + " waits for approval", "fabric node approve " + name);
+            case "pending" -> warning("node", name + " is pending approval", "fabric node approve " + name);
             case "quarantined" ->
-                failed(
-                        "node",
-                        name + " is in quarantine: " + cause,
-                        "when that is settled, fabric node release " + name);
-            case "suspect" -> warning("node", name + " has not been heard for a while", "look at its log");
-            default -> failed("node", "the managers do not hear " + name, "start it: " + startCommand);
+                failed("node", name + " is quarantined: " + cause, "once resolved, run: fabric node release " + name);
+            case "suspect" -> warning("node", name + " has missed recent heartbeats", "check its log");
+            default -> failed("node", "the managers receive no heartbeats from " + name, "start it: " + startCommand);
         };
     }
 
@@ -292,7 +298,7 @@ final class ManagerChecks {
     static Finding unreachableThroughVpn(ManagerReport report, String tunnel) {
         return failed(
                 "manager",
-                "packets to " + report.address() + " go into the tunnel " + tunnel + ", and none answers",
-                "let that VPN carry them, or leave the managers' addresses out of it");
+                "no response from " + report.address() + ", which is routed through the tunnel " + tunnel,
+                "allow this traffic in that VPN, or exclude the managers' addresses from it");
     }
 }

@@ -73,29 +73,28 @@ final class NodeChecks {
     static Finding checkCertificate(
             Instant notBefore, Instant notAfter, Instant now, @Nullable Duration clockOffset, String startCommand) {
         if (now.isBefore(notBefore)) {
-            String message = "it is valid only from " + notBefore + " on";
+            String message = "not valid before " + notBefore;
             if (clockOffset == null) {
                 return failed(
                         CERTIFICATE_CHECK,
                         message,
-                        "compare the clock here with the managers', and set the wrong one by NTP");
+                        "compare the local clock with the managers' clocks and sync the wrong one with NTP");
             }
             return clockOffset.abs().compareTo(ManagerChecks.CLOCK_SKEW_LIMIT) < 0
                     ? failed(
                             CERTIFICATE_CHECK,
-                            message + ", since the clock of who issued it was ahead",
-                            "start the node, and it renews: " + startCommand)
-                    : failed(CERTIFICATE_CHECK, message, "set the clock of this machine, with NTP");
+                            message + " because the issuer's clock was ahead",
+                            "start the node to renew it: " + startCommand)
+                    : failed(CERTIFICATE_CHECK, message, "sync this host's clock with NTP");
         }
         if (now.isAfter(notAfter.plus(CertificateRenewalPolicy.GRACE_PERIOD))) {
             return failed(
                     CERTIFICATE_CHECK,
-                    "it expired at " + notAfter + ", too long ago to be renewed",
-                    "an operator lets this node back in: fabric node renew NAME");
+                    "expired at " + notAfter + ", too long ago to renew automatically",
+                    "an operator must readmit this node: fabric node renew NAME");
         }
         if (now.isAfter(notAfter)) {
-            return failed(
-                    CERTIFICATE_CHECK, "it expired at " + notAfter, "start the node, and it renews: " + startCommand);
+            return failed(CERTIFICATE_CHECK, "expired at " + notAfter, "start the node to renew it: " + startCommand);
         }
         Duration remaining = Duration.between(now, notAfter);
         String message = "valid until " + notAfter;
@@ -104,8 +103,8 @@ final class NodeChecks {
         return overdue
                 ? warning(
                         CERTIFICATE_CHECK,
-                        message + ", and should have been renewed",
-                        "start the node, or mend what its log says: " + startCommand)
+                        message + ", but renewal is overdue",
+                        "check the node's log for errors, or start the node: " + startCommand)
                 : ok(CERTIFICATE_CHECK, message);
     }
 
@@ -113,48 +112,54 @@ final class NodeChecks {
     static Finding checkListener(int port, String option, PortOwner owner) {
         return switch (owner) {
             case THIS_MANAGER -> ok("port", port + "/tcp is open");
-            case NONE -> failed("port", "nobody listens at " + port + "/tcp", "start the manager: fabric server run");
+            case NONE ->
+                failed("port", "nothing is listening on " + port + "/tcp", "start the manager: fabric server run");
             case OTHER_PROCESS ->
                 failed(
                         "port",
-                        port + "/tcp is taken, and this manager does not answer there",
-                        "look who has it (ss -ltnp) and stop that, or: fabric server run " + option + " PORT");
+                        port + "/tcp is in use, but not by this manager",
+                        "find the process (ss -ltnp) and stop it, or run: fabric server run " + option + " PORT");
         };
     }
 
     /** Checks the replication port of another manager. */
     static Finding checkReplication(String address, boolean reachable) {
         return reachable
-                ? ok("port", "replication reaches " + address)
+                ? ok("port", "replication port " + address + " is reachable")
                 : failed(
-                        "port", "replication does not reach " + address, "start that manager, or let the port through");
+                        "port",
+                        "replication port " + address + " is unreachable",
+                        "start that manager or open the port");
     }
 
     /** @param startCommand the command that starts the agent */
     static Finding checkInterface(InterfaceState state, String startCommand) {
         String port = state.port() + "/udp";
         if (state.exists() && state.bound()) {
-            return ok("port", state.interfaceName() + " has " + port);
+            return ok("port", state.interfaceName() + " is listening on " + port);
         }
         if (state.bound()) {
             return failed(
                     "port",
-                    "another program has " + port + ", and " + state.interfaceName() + " is not there",
-                    "stop that program (ss -lunp), then: " + startCommand);
+                    port + " is in use by another process and " + state.interfaceName() + " does not exist",
+                    "stop that process (ss -lunp), then run: " + startCommand);
         }
         return failed(
                 "port",
                 state.exists()
-                        ? "nobody has " + port + ", though " + state.interfaceName() + " is there"
-                        : state.interfaceName() + " is not there, and nobody has " + port,
+                        ? state.interfaceName() + " exists, but nothing is listening on " + port
+                        : state.interfaceName() + " does not exist and nothing is listening on " + port,
                 "start the node: " + startCommand);
     }
 
     /** @param routingError the error if traffic to other nodes bypasses the WireGuard interface; otherwise null */
     static Finding checkRouting(String interfaceName, @Nullable String routingError) {
         return routingError == null
-                ? ok("way", "packets to other nodes go into " + interfaceName)
-                : failed("way", routingError, "end that program, or take its rule away: ip rule del pref NUMBER");
+                ? ok("way", "traffic to other nodes is routed through " + interfaceName)
+                : failed(
+                        "way",
+                        routingError,
+                        "stop the conflicting program or delete its routing rule: ip rule del pref NUMBER");
     }
 
     /**
@@ -170,9 +175,8 @@ final class NodeChecks {
     /** Checks a port that a new node would use. */
     static Finding checkPortAvailable(String port, String option, boolean inUse) {
         return inUse
-                ? warning(
-                        "port", port + " is taken by another program", "a node here needs " + option + " with another")
-                : ok("port", port + " is free");
+                ? warning("port", port + " is in use by another process", "choose another port with " + option)
+                : ok("port", port + " is available");
     }
 
     /** @param probe null if no probe was sent */
@@ -181,23 +185,21 @@ final class NodeChecks {
         if (path.maxPacketSize() > path.linkMtu()) {
             return failed(
                     "mtu",
-                    name + " has " + path.mtu() + ", too much for " + path.linkMtu() + " of " + path.link(),
+                    name + " MTU " + path.mtu() + " is too large for " + path.link() + " MTU " + path.linkMtu(),
                     "ip link set dev " + name + " mtu " + (path.linkMtu() - IPV6_OVERHEAD));
         }
         if (probe != null && probe.smallReplied() && !probe.largeReplied()) {
             String remedy = probe.reportedMtu() > 0
-                    ? "ip link set dev " + path.link() + " mtu " + probe.reportedMtu() + ", then start the node again"
-                    : "lower the MTU of " + path.link() + ", then start the node again";
+                    ? "ip link set dev " + path.link() + " mtu " + probe.reportedMtu() + ", then restart the node"
+                    : "lower the MTU of " + path.link() + ", then restart the node";
             return failed(
                     "mtu",
-                    "packets of " + path.maxPacketSize() + " bytes do not get to " + path.destination()
-                            + ", smaller do",
+                    "packets of " + path.maxPacketSize() + " bytes do not reach " + path.destination()
+                            + ", but smaller ones do",
                     remedy);
         }
         String measured =
-                probe == null || !probe.smallReplied() ? "" : ", and such packets get to " + path.destination();
-        return ok(
-                "mtu",
-                name + " has " + path.mtu() + ", which fits into " + path.linkMtu() + " of " + path.link() + measured);
+                probe == null || !probe.smallReplied() ? "" : ", and full-size packets reach " + path.destination();
+        return ok("mtu", name + " MTU " + path.mtu() + " fits " + path.link() + " MTU " + path.linkMtu() + measured);
     }
 }

@@ -23,7 +23,7 @@ record NodeInstallation(
     /** @throws IOException if the directory cannot be read; the message suggests a fix */
     static NodeInstallation load(Path dataDir) throws IOException {
         if (Files.isDirectory(dataDir) && !Files.isExecutable(dataDir)) {
-            throw new IOException("no right to read " + dataDir + "; repeat it as root, or as its owner");
+            throw new IOException("permission denied for " + dataDir + "; run as root or as its owner");
         }
         if (Files.exists(dataDir.resolve("settings.json"))) {
             return new NodeInstallation(dataDir, ManagerClients.nodeStore(dataDir), FabricServer.settings(dataDir));

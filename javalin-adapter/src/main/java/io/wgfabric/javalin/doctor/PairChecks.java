@@ -4,6 +4,7 @@ import static io.wgfabric.javalin.doctor.Finding.failed;
 import static io.wgfabric.javalin.doctor.Finding.ok;
 import static io.wgfabric.javalin.doctor.Finding.warning;
 
+import io.wgfabric.core.wire.NodeInfo;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +47,7 @@ public final class PairChecks {
 
         /** Describes the node's WireGuard port for use in firewall advice. */
         private String describePort() {
-            return node.path("endpoints").path("mainPort").asInt() + "/udp of " + name();
+            return node.path("endpoints").path("mainPort").asInt() + "/udp on " + name();
         }
     }
 
@@ -66,8 +67,8 @@ public final class PairChecks {
                 + member.node().path("cause").asString();
         return switch (status) {
             case "online" ->
-                message.contains("two places")
-                        ? failed("node", message, "until then both lose packets")
+                message.contains(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
+                        ? failed("node", message, "both copies lose packets until this is fixed")
                         : ok("node", member.name() + " is online");
             case "quarantined" -> failed("node", message, "fabric node release " + member.name());
             case "pending" -> failed("node", message, "fabric node approve " + member.name());
@@ -76,8 +77,9 @@ public final class PairChecks {
                         "node",
                         message,
                         member.isDevice()
-                                ? "switch its tunnel on, and let the UDP port of 'fabric device gateways' through firewalls"
-                                : "start its agent, or look at what that logs");
+                                ? "enable its tunnel, and allow the UDP port shown by"
+                                        + " 'fabric device gateways' through firewalls"
+                                : "start its agent or check the agent's log");
         };
     }
 
@@ -85,22 +87,22 @@ public final class PairChecks {
         String direction = from.name() + " to " + to.name();
         JsonNode pair = from.pairWith(to);
         if (pair == null) {
-            return warning("pair", from.name() + " has not told of " + to.name() + " yet", "ask again in a minute");
+            return warning("pair", from.name() + " has not reported on " + to.name() + " yet", "retry in a minute");
         }
         if (pair.path("path").asString().equals("relayed")) {
             return warning(
                     "pair",
-                    direction + " goes through " + pair.path("via").asString("a hub"),
-                    "for a direct way let " + from.describePort() + " or " + to.describePort()
+                    direction + " is relayed through " + pair.path("via").asString("a hub"),
+                    "for a direct path, allow " + from.describePort() + " or " + to.describePort()
                             + " through firewalls and NATs");
         }
         long handshakeAge = pair.path("handshakeSeconds").asLong(Long.MAX_VALUE);
         return handshakeAge <= MAX_SESSION_SECONDS
-                ? ok("pair", direction + " is direct, with a handshake " + handshakeAge + " s ago")
+                ? ok("pair", direction + " is direct, last handshake " + handshakeAge + " s ago")
                 : failed(
                         "pair",
-                        direction + " has no session",
-                        "let " + to.describePort()
-                                + " through firewalls, or make a node a hub that both reach: fabric node hub");
+                        direction + " has no WireGuard session",
+                        "allow " + to.describePort()
+                                + " through firewalls, or make a node that both can reach a hub: fabric node hub");
     }
 }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * to complete. A stalled handshake or stalled headers therefore need no separate timer.
  */
 final class ConnectionGuard extends Handler.Wrapper implements Connection.Listener, SslHandshakeListener {
-    private static final String REQUEST_ATTRIBUTE = ConnectionGuard.class.getName() + ".asked";
+    private static final String REQUEST_ATTRIBUTE = ConnectionGuard.class.getName() + ".request";
 
     private final ConnectionLimits limits;
     private final RestService service;

@@ -34,8 +34,8 @@ final class AgentCommandTest {
 
     private static Map<String, Object> parseFast(List<String> args, Map<String, String> environment)
             throws IllegalAccessException {
-        return optionValues(
-                AgentCommand.tryParse(args, environment).orElseThrow(() -> new AssertionError(args + " is not read")));
+        return optionValues(AgentCommand.tryParse(args, environment)
+                .orElseThrow(() -> new AssertionError("fast parser rejected " + args)));
     }
 
     private static Map<String, Object> optionValues(Object command) throws IllegalAccessException {
@@ -84,7 +84,7 @@ final class AgentCommandTest {
                 assertEquals(parseWithPicocli(args), parseFast(args, Map.of(variable.group(1), "text")));
             }
         }
-        assertTrue(variables >= 3, variables + " variables");
+        assertTrue(variables >= 3, "expected at least 3 environment variables, found " + variables);
     }
 
     @ParameterizedTest

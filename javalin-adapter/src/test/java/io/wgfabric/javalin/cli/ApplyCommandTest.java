@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code fabric apply} against real managers, using the example in docs/APPLY.md and variations of it. */
 class ApplyCommandTest {
-    private static final String NO_CHANGES = "Nothing is to be changed.\n";
+    private static final String NO_CHANGES = "No changes.\n";
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -192,17 +192,17 @@ class ApplyCommandTest {
                 "policy:", "[\"policy\"] has no value",
                 "tokns: []", "tokns",
                 "pools: []", "line 2",
-                "tokens: [{role: peer, ttl: soon}]", "'soon' is not a time",
+                "tokens: [{role: peer, ttl: soon}]", "'soon' is not a valid duration",
                 "mesh: {}", "[\"mesh\"]",
                 "operators: {bob: viewer}", "must be an admin",
-                "signIn: {issuer: 'http://id.example.net', client: c, roles: {a: admin}}", "an issuer is a URL");
+                "signIn: {issuer: 'http://id.example.net', client: c, roles: {a: admin}}", "invalid issuer");
         for (Map.Entry<String, String> invalid : invalidConfigs.entrySet()) {
             String output = apply(manager, 2, pool + invalid.getKey());
             assertTrue(output.contains(invalid.getValue()) && output.lines().count() == 1, output);
         }
         assertTrue(apply(manager, 1, pool + "operators: {bob: admin}").contains("would revoke admin"));
         assertTrue(apply(manager, 1, pool + "policy: {rules: [], tests: [{from: '*', to: '*', allow: [icmp]}]}")
-                .contains("test 1 fails"));
+                .contains("test 1 failed"));
         assertTrue(run(manager, 2, "apply", writeConfig(pool + "tokens: [{role: peer}]"))
                 .contains("--secrets DIR"));
         assertEquals(before, manager.fabric().view().revision());

@@ -27,7 +27,7 @@ class CommandChannelTest {
     @Test
     void buildIdFallsBackToVersionWithoutCodeLocation() throws Exception {
         Method buildId =
-                new LocationlessClassLoader().define(CommandChannel.class).getDeclaredMethod("build");
+                new LocationlessClassLoader().define(CommandChannel.class).getDeclaredMethod("buildId");
         buildId.setAccessible(true);
 
         assertEquals(BuildVersion.text(), buildId.invoke(null));

@@ -68,10 +68,10 @@ class ConfirmationPromptTest {
             CommandResult declined = run("operator", "revoke", alice);
             assertEquals(1, declined.exitCode());
             assertEquals(
-                    "Revoke the credential of alice for good? [y/N] fabric: nothing was changed",
+                    "Permanently revoke the credential of alice? [y/N] fabric: aborted; nothing was changed",
                     declined.err().strip());
             simulateInput("");
-            assertEquals(1, run("operator", "revoke", alice).exitCode(), "an end of input is no yes");
+            assertEquals(1, run("operator", "revoke", alice).exitCode(), "end of input must not confirm");
             assertTrue(run("operator", "list").out().contains("alice"));
 
             simulateInput("y\n");
@@ -97,7 +97,7 @@ class ConfirmationPromptTest {
             CommandResult result = run(line.split(" ", -1));
 
             assertEquals(1, result.exitCode(), line);
-            assertTrue(result.err().endsWith("? [y/N] fabric: nothing was changed\n"), result.err());
+            assertTrue(result.err().endsWith("? [y/N] fabric: aborted; nothing was changed\n"), result.err());
         }
     }
 }

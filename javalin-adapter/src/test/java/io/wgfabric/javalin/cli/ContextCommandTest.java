@@ -93,7 +93,7 @@ class ContextCommandTest {
         runSuccessfully("context", "use", "paris");
         assertEquals(parisManager.self().id().text(), respondingManagerId());
         assertTrue(
-                runSuccessfully("context", "list").out().contains("*      paris"),
+                runSuccessfully("context", "list").out().contains("*         paris"),
                 runSuccessfully("context", "list").out());
     }
 
@@ -118,7 +118,8 @@ class ContextCommandTest {
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(stored)));
         assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(stored.getParent())));
         assertFalse(
-                runSuccessfully("context", "list", "-o", "json").out().contains("wgfop."), "no credential is listed");
+                runSuccessfully("context", "list", "-o", "json").out().contains("wgfop."),
+                "the list must not contain credentials");
     }
 
     @Test
@@ -143,10 +144,12 @@ class ContextCommandTest {
                 2,
                 CommandResult.execute("context", "add", "../up", "--file", credentialFile("b1"))
                         .exitCode());
-        Path corrupt = Files.writeString(home.resolve("damaged.json"), "{");
+        Path corrupt = Files.writeString(home.resolve("corrupt.json"), "{");
         assertTrue(CommandResult.execute("context", "add", "x", "--file", corrupt.toString())
                 .err()
-                .contains("damaged"));
-        assertTrue(CommandResult.execute("context", "use", "nowhere").err().contains("'fabric context list' shows"));
+                .contains("is not a valid operator file"));
+        assertTrue(CommandResult.execute("context", "use", "nowhere")
+                .err()
+                .contains("not found; see 'fabric context list'"));
     }
 }

@@ -32,7 +32,7 @@ final class DelayingProxy implements AutoCloseable {
     }
 
     private static Thread newDaemonThread(Runnable task) {
-        Thread thread = new Thread(task, "slow-front");
+        Thread thread = new Thread(task, "delaying-proxy");
         thread.setDaemon(true);
         return thread;
     }

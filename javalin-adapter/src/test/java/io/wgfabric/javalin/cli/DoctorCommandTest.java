@@ -36,13 +36,13 @@ class DoctorCommandTest {
 
             CommandResult healthy = run();
             assertEquals(0, healthy.exitCode(), healthy.out());
-            assertTrue(healthy.out().endsWith("Nothing is wrong.\n"), healthy.out());
+            assertTrue(healthy.out().endsWith("No problems found.\n"), healthy.out());
 
             Path key = root.resolve("m1/sealing.key");
             Files.setPosixFilePermissions(root.resolve("m1"), PosixFilePermissions.fromString("rwxr-xr-x"));
             CommandResult warned = run();
-            assertEquals(0, warned.exitCode(), "a warning is no failure");
-            assertTrue(warned.out().endsWith("0 failed, 1 to look at.\n"), warned.out());
+            assertEquals(0, warned.exitCode(), "a warning must not fail the command");
+            assertTrue(warned.out().endsWith("0 failed, 1 with warnings.\n"), warned.out());
 
             Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw----r--"));
             CommandResult failed = run("-o", "json");
@@ -54,7 +54,7 @@ class DoctorCommandTest {
                     .findFirst()
                     .orElseThrow();
             assertEquals("rights", row.path("check").asString());
-            assertEquals("others may read " + key, row.path("found").asString());
+            assertEquals(key + " is readable by other users", row.path("found").asString());
             assertEquals("chmod 600 " + key, row.path("mend").asString());
             assertEquals(2, run("--no-such-option").exitCode());
         }
@@ -73,7 +73,7 @@ class DoctorCommandTest {
         String text = DoctorCommand.format(findings);
 
         assertTrue(text.lines().allMatch(line -> line.length() <= 80), text);
-        assertTrue(text.startsWith("CHECK         RESULT   WHAT TO DO\nstate         FAILED   m1 has"), text);
-        assertTrue(text.endsWith("\n\n1 failed, 0 to look at.\n"), text);
+        assertTrue(text.startsWith("CHECK         RESULT   DETAILS\nstate         FAILED   m1 has"), text);
+        assertTrue(text.endsWith("\n\n1 failed, 0 with warnings.\n"), text);
     }
 }

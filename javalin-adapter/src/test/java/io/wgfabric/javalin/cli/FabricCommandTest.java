@@ -138,22 +138,22 @@ class FabricCommandTest {
         String key = cluster.dataDirectory("m1").resolve("sealing.key").toString();
         ExecutionResult checked = run("restore", file.toString(), "--backup-key", key, "--check");
         assertEquals(0, checked.exit(), checked.err());
-        assertTrue(checked.out().contains("The backup is whole: cluster "), checked.out());
-        assertTrue(asAdmin("backup", file.toString()).errorLine().contains("exists already"));
+        assertTrue(checked.out().contains("Backup verified: cluster "), checked.out());
+        assertTrue(asAdmin("backup", file.toString()).errorLine().contains("already exists"));
         Files.write(file, new byte[] {1, 2, 3});
         ExecutionResult corrupt = run("restore", file.toString(), "--backup-key", key);
         assertEquals(1, corrupt.exit());
-        assertTrue(corrupt.errorLine().contains("no backup"));
+        assertTrue(corrupt.errorLine().contains("not a fabric backup file"));
     }
 
     @Test
     void peerRunAcceptsManagerOption() {
         String missingDir = root.resolve("nowhere").toString();
 
-        assertTrue(run("peer", "run", "--data", missingDir).errorLine().contains("no node has joined"));
+        assertTrue(run("peer", "run", "--data", missingDir).errorLine().contains("no joined node found"));
         ExecutionResult withManager =
                 run("peer", "run", "--data", missingDir, "--manager", "m9.example.net,192.0.2.1:7000");
-        assertTrue(withManager.errorLine().contains("no node has joined"));
+        assertTrue(withManager.errorLine().contains("no joined node found"));
     }
 
     @Test
@@ -162,7 +162,7 @@ class FabricCommandTest {
                 run("server", "recover", "--data", cluster.dataDirectory("m1").toString(), "--yes");
 
         assertEquals(1, rejected.exit());
-        assertTrue(rejected.errorLine().contains("in use by a manager that runs"));
+        assertTrue(rejected.errorLine().contains("in use by a running manager"));
     }
 
     @Test
@@ -248,7 +248,7 @@ class FabricCommandTest {
 
         ExecutionResult online = asAdmin("audit", "--verify");
         assertEquals(0, online.exit(), online.err());
-        assertTrue(online.out().contains("They are the whole chain"), online.out());
+        assertTrue(online.out().contains("The chain is complete"), online.out());
         assertEquals(0, asAdmin("audit", "export", file.toString()).exit());
         ExecutionResult offline = run("audit", "--verify", "--file", file.toString(), "-o", "json");
         assertEquals(0, offline.exit(), offline.err());
@@ -259,10 +259,10 @@ class FabricCommandTest {
         altered.set(1, altered.get(1).replace("accepted", "accept3d"));
         Files.write(file, altered);
         assertTrue(
-                run("audit", "--verify", "--file", file.toString()).errorLine().contains("entry 2 was changed"));
+                run("audit", "--verify", "--file", file.toString()).errorLine().contains("entry 2 was modified"));
         Files.write(file, List.of(lines.get(0), lines.get(2)));
         assertTrue(
-                run("audit", "--verify", "--file", file.toString()).errorLine().contains("there is a gap"));
+                run("audit", "--verify", "--file", file.toString()).errorLine().contains("audit log has a gap"));
         Files.write(file, List.of("{"));
         assertTrue(
                 run("audit", "--verify", "--file", file.toString()).errorLine().contains("line 1"));
@@ -338,7 +338,7 @@ class FabricCommandTest {
         ExecutionResult result = run("status", "--context", unreachable.toString());
 
         assertEquals(1, result.exit());
-        assertTrue(result.errorLine().contains("no manager answers at 127.0.0.1:"), result.err());
+        assertTrue(result.errorLine().contains("cannot reach any manager at 127.0.0.1:"), result.err());
     }
 
     @Test
@@ -368,18 +368,18 @@ class FabricCommandTest {
                 connections = proxy.connections();
                 assertTrue(connections <= 1 + stream, connections + " connections for " + stream + " streams");
             }
-            assertTrue(connections >= 2, "the first one was given up");
+            assertTrue(connections >= 2, "the first connection should have timed out");
         }
     }
 
     @Test
     void corruptContextPrintsOneLineError() throws Exception {
-        Path corrupt = Files.writeString(root.resolve("damaged.json"), "{");
+        Path corrupt = Files.writeString(root.resolve("corrupt.json"), "{");
 
         ExecutionResult result = run("status", "--context", corrupt.toString());
 
         assertEquals(1, result.exit());
-        assertTrue(result.errorLine().contains("damaged"));
+        assertTrue(result.errorLine().contains("is not a valid operator file"));
     }
 
     @Test
@@ -422,7 +422,7 @@ class FabricCommandTest {
         assertEquals(0, run("token", "list", "--context", file).exit());
         ExecutionResult rejected = run("token", "create", "--role", "peer", "--context", file);
         assertEquals(1, rejected.exit());
-        assertTrue(rejected.errorLine().contains("may not"), rejected.err());
+        assertTrue(rejected.errorLine().contains("permission denied"), rejected.err());
         assertTrue(asAdmin("operator", "list").out().contains("alice"));
 
         assertEquals(0, asAdmin("operator", "revoke", "alice").exit());

@@ -22,7 +22,7 @@ class HelpTextTest {
     void everyCommandHasExample() {
         List<CommandLine> commands = allCommands(FabricCommand.commandLine());
 
-        assertTrue(commands.size() > 40, commands.size() + " commands");
+        assertTrue(commands.size() > 40, "expected more than 40 commands, found " + commands.size());
         for (CommandLine command : commands) {
             String name = command.getCommandSpec().qualifiedName();
             String help = command.getUsageMessage(Ansi.OFF);

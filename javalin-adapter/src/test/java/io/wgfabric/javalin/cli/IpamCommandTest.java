@@ -74,17 +74,19 @@ class IpamCommandTest {
         String address = managerAddress.next().next().toString();
         ExecutionResult reserved = run("reserve", address, "--for", "db-1");
         assertEquals(0, reserved.exit(), reserved.err());
-        assertEquals("Address " + address + " is reserved for node db-1.\n", reserved.out());
+        assertEquals("Reserved address " + address + " for node db-1.\n", reserved.out());
 
         List<String> lines = run("list").out().lines().toList();
         assertTrue(lines.get(0).startsWith("POOL "), lines.get(0));
-        assertTrue(lines.stream().anyMatch(line -> line.matches("ADDRESS +STATE +NODE +FOR +FREE")), lines.toString());
+        assertTrue(
+                lines.stream().anyMatch(line -> line.matches("ADDRESS +STATE +NODE +RESERVED FOR +AVAILABLE")),
+                lines.toString());
         assertTrue(
                 lines.stream().anyMatch(line -> line.matches(address.replace(".", "\\.") + " +reserved +- +db-1 +-")),
                 lines.toString());
         assertTrue(lines.stream().anyMatch(line -> line.matches(".* leased +m1 +- +-")), lines.toString());
         assertEquals(
-                "Address " + address + " is released; it is free now.\n",
+                "Released address " + address + "; it is now free.\n",
                 run("release", address).out());
         assertEquals(1, run("release", address).exit());
     }
@@ -93,7 +95,7 @@ class IpamCommandTest {
     void addsAndListsPool() {
         ExecutionResult added = run("add-pool", "172.31.0.0/24");
 
-        assertEquals("Pool 172.31.0.0/24 is added; it has 254 addresses.\n", added.out(), added.err());
+        assertEquals("Added pool 172.31.0.0/24 with 254 addresses.\n", added.out(), added.err());
         JsonNode pools = list().path("pools");
         JsonNode last = pools.path(pools.size() - 1);
         assertEquals("172.31.0.0/24", last.path("pool").asString());

@@ -67,7 +67,7 @@ class JsonLoggingTest {
 
     @Test
     void formatsRecordAsSingleLineJson() {
-        LogRecord record = new LogRecord(Level.WARNING, "{0} said\n\"{1}\"");
+        LogRecord record = new LogRecord(Level.WARNING, "{0} returned\n\"{1}\"");
         record.setLoggerName("io.wgfabric.x");
         record.setInstant(Instant.parse("2026-03-01T00:00:00.123456Z"));
         record.setParameters(new Object[] {"it's {0}", new RequestId("r-1")});
@@ -80,7 +80,7 @@ class JsonLoggingTest {
         assertEquals("2026-03-01T00:00:00.123Z", json.path("time").asString());
         assertEquals("WARN", json.path("level").asString());
         assertEquals("io.wgfabric.x", json.path("logger").asString());
-        assertEquals("it's {0} said\n\"r-1\"", json.path("message").asString());
+        assertEquals("it's {0} returned\n\"r-1\"", json.path("message").asString());
         assertEquals("r-1", json.path("request").asString());
         assertEquals("no room", json.path("error").asString());
         assertFalse(json.has("trace"));
@@ -102,7 +102,7 @@ class JsonLoggingTest {
                 Awaitility.await()
                         .until(() -> !recordsContaining("web-1) joined").isEmpty()
                                 || !recordsContaining(") joined from").isEmpty());
-                String agentRequestId = recordsContaining("joined as web-1")
+                String agentRequestId = recordsContaining("Joined the cluster as web-1")
                         .get(0)
                         .path("request")
                         .asString();
@@ -136,7 +136,7 @@ class JsonLoggingTest {
                 .filter(entry -> entry.path("request").asString("").equals(requestId))
                 .map(entry -> entry.path("outcome").asString())
                 .reduce((first, second) -> second)
-                .orElse("not there");
+                .orElse("not found");
     }
 
     @Test
@@ -167,6 +167,6 @@ class JsonLoggingTest {
         CommandResult result = CommandResult.execute("peer", "run", "--data", root.toString(), "--log-format", "json");
         ConsoleLogging.configure(Level.INFO, false);
         assertEquals(1, result.exitCode());
-        assertEquals("", result.err(), "it went to the log");
+        assertEquals("", result.err(), "the error should go to the log instead");
     }
 }

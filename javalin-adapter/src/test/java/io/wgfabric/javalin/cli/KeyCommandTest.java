@@ -69,7 +69,7 @@ class KeyCommandTest {
                             null));
             await().atMost(TIMEOUT)
                     .until(() -> manager.fabric().view().cluster().orElseThrow().level() >= 2);
-            assertTrue(run("list").out().lines().findFirst().orElseThrow().matches("KEY +STATE .* BEHIND"));
+            assertTrue(run("list").out().lines().findFirst().orElseThrow().matches("KEY +STATE .* OUTDATED NODES"));
 
             assertEquals(0, run("rotate", "authority").exit());
             ExecutionResult concurrentRotation = run("rotate", "config");
@@ -81,7 +81,12 @@ class KeyCommandTest {
             await().atMost(TIMEOUT).until(() -> row("authority").matches("authority +old-kept +2 +1 +2 .* 1"));
             ExecutionResult unconfirmed = run("retire", "authority");
             assertEquals(1, unconfirmed.exit());
-            assertTrue(unconfirmed.err().contains("join again: 1; wait"), unconfirmed.err());
+            assertTrue(
+                    unconfirmed
+                            .err()
+                            .contains(
+                                    ": 1 node(s) may not have a certificate from the new CA and would have to rejoin; wait"),
+                    unconfirmed.err());
             assertTrue(row("authority").contains("old-kept"));
 
             ExecutionResult retired = run("retire", "authority", "--yes");

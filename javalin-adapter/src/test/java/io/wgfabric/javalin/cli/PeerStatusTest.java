@@ -73,10 +73,10 @@ class PeerStatusTest {
         NodeId exit = NodeId.of(7);
         LocalStatus reachable =
                 status(new LocalStatus.ExitNodeStatus(exit, new NodeName("gw-1"), List.of(Prefix.parse("0.0.0.0/0"))));
-        assertTrue(PeerCommand.StatusCommand.format(reachable, NOW).endsWith("\nExit node gw-1 carries 0.0.0.0/0\n"));
+        assertTrue(PeerCommand.StatusCommand.format(reachable, NOW).endsWith("\nExit node gw-1 routes 0.0.0.0/0\n"));
         LocalStatus unreachable = status(new LocalStatus.ExitNodeStatus(exit, null, List.of()));
         assertTrue(PeerCommand.StatusCommand.format(unreachable, NOW)
-                .contains("\nExit node " + exit + " is not reached: "));
+                .contains("\nExit node " + exit + " is unreachable: "));
     }
 
     @ParameterizedTest

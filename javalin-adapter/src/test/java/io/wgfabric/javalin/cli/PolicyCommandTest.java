@@ -26,7 +26,7 @@ import picocli.CommandLine;
 /** Tests the CLI commands for access policies, and for the node names, tags and DNS records that they use. */
 class PolicyCommandTest {
     private static final String POLICY = """
-            # web may reach db, and nobody else may
+            # Only web may connect to db.
             groups:
               db: [tag:db, "node:db-9"]
             rules:
@@ -93,45 +93,49 @@ class PolicyCommandTest {
             join(manager, "app-1");
             join(manager, "db-1");
             await().until(() -> manager.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
-            assertTrue(run(0, "policy", "explain", "app-1", "db-1", "tcp/22").startsWith("open: there is no"));
+            assertTrue(run(0, "policy", "explain", "app-1", "db-1", "tcp/22").startsWith("allowed: there is no"));
 
-            assertEquals("Node app-1 is named web-1 now.\n", run(0, "node", "rename", "app-1", "web-1"));
-            assertEquals("Node web-1 has the tags ops,web.\n", run(0, "node", "tag", "web-1", "+web", "+ops"));
-            assertEquals("Node web-1 has the tags web.\n", run(0, "node", "tag", "web-1", "-ops"));
-            assertTrue(run(2, "node", "tag", "web-1", "-ops").contains("'ops': write +TAG"));
+            assertEquals("Renamed node app-1 to web-1.\n", run(0, "node", "rename", "app-1", "web-1"));
+            assertEquals("Tags of node web-1: ops,web\n", run(0, "node", "tag", "web-1", "+web", "+ops"));
+            assertEquals("Tags of node web-1: web\n", run(0, "node", "tag", "web-1", "-ops"));
+            assertTrue(run(2, "node", "tag", "web-1", "-ops").contains("'ops': use +TAG"));
             run(0, "node", "tag", "db-1", "+db");
-            assertEquals("Node db-1 is back once its agent runs.\n", run(0, "node", "renew", "db-1"));
+            assertEquals("Readmitted node db-1; it reconnects when its agent runs.\n", run(0, "node", "renew", "db-1"));
 
             String testOutput = run(0, "policy", "test", writePolicy(POLICY));
             assertTrue(
-                    testOutput.startsWith("It can be set: 1 rule, 1 test passed.\nIt closes something between 6 of 6"),
+                    testOutput.startsWith("The policy is valid: 1 rule, 1 test passed.\nAccess is reduced for 6 of 6"),
                     testOutput);
             run(0, "policy", "set", writePolicy(POLICY));
             assertEquals(
-                    "open: rule 1 opens it: from [tag:web] to [db] on [tcp/5432]\n",
+                    "allowed: rule 1 opens it: from [tag:web] to [db] on [tcp/5432]\n",
                     run(0, "policy", "explain", "web-1", "db-1", "tcp/5432"));
             assertEquals(
-                    "closed: no rule opens tcp/22 from web-1 to db-1\n",
+                    "denied: no rule opens tcp/22 from web-1 to db-1\n",
                     run(0, "policy", "explain", "web-1", "db-1", "tcp/22"));
 
             String showOutput = run(0, "policy", "show");
             assertTrue(showOutput.startsWith("# version 1, set by admin at "), showOutput);
             run(0, "policy", "set", writePolicy(showOutput));
-            assertTrue(run(0, "policy", "history").contains("\n2 "), "what is shown can be set");
+            assertTrue(
+                    run(0, "policy", "history").contains("\n2 "),
+                    "'policy set' should accept the output of 'policy show'");
 
             String rejection = run(1, "policy", "set", writePolicy(POLICY.replace("tcp/22", "tcp/5432")));
-            assertTrue(rejection.contains("test 1 fails: tag:web reaches db on tcp/5432"), rejection);
+            assertTrue(rejection.contains("test 1 failed: tag:web can reach db on tcp/5432"), rejection);
             run(1, "policy", "test", writePolicy(POLICY.replace("tcp/22", "tcp/5432")));
             String unknownFieldError =
                     run(2, "policy", "set", writePolicy("rules: [{from: [web], to: ['*'], port: [tcp/22]}]"));
             assertTrue(unknownFieldError.contains("port"), unknownFieldError);
             assertTrue(run(2, "policy", "set", writePolicy("rules: [")).contains("policy.yaml, line 1"));
 
-            assertTrue(run(0, "policy", "revert", "0").startsWith("There is no policy any more"));
-            assertTrue(run(0, "policy", "revert").startsWith("The policy of version 2 is in force"));
+            assertTrue(run(0, "policy", "revert", "0").startsWith("Removed the policy"));
+            assertTrue(run(0, "policy", "revert").startsWith("Restored policy version 2:"));
             assertTrue(run(0, "audit").contains("set-policy"));
 
-            assertEquals("db.fabric.internal is 10.1.2.3 on all nodes.\n", run(0, "dns", "add", "db", "A", "10.1.2.3"));
+            assertEquals(
+                    "db.fabric.internal resolves to 10.1.2.3 on all nodes.\n",
+                    run(0, "dns", "add", "db", "A", "10.1.2.3"));
             assertTrue(run(1, "dns", "add", "db-1", "A", "10.1.2.3").contains("belongs to node"));
             assertTrue(run(2, "dns", "add", "www", "A", "web-1").contains("of type CNAME"));
             run(0, "dns", "add", "www", "CNAME", "web-1");

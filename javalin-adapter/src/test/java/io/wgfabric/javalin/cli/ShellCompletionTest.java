@@ -131,7 +131,7 @@ class ShellCompletionTest {
         CommandResult result = CommandResult.execute("completion", "zsh");
         assertEquals(0, result.exitCode(), result.err());
         Files.writeString(script, result.out());
-        assertTrue(Files.isExecutable(ZSH), "there is no " + ZSH + ": install the package zsh");
+        assertTrue(Files.isExecutable(ZSH), ZSH + " not found: install the package zsh");
 
         assertZshCompletes("fabric doc", "*fabric doctor*");
         assertZshCompletes("fabric node ro", "*rotate*routes*");
@@ -156,7 +156,7 @@ class ShellCompletionTest {
         // Keep zsh's completion cache out of the user's home directory.
         builder.environment().put("ZDOTDIR", tempDir.toString());
         Process process = builder.start();
-        assertEquals(0, process.waitFor(), () -> "'" + input + "' and the tabulator key never showed " + pattern);
+        assertEquals(0, process.waitFor(), () -> "pressing Tab after '" + input + "' did not show " + pattern);
     }
 
     @Test

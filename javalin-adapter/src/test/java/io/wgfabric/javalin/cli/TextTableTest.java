@@ -64,8 +64,8 @@ class TextTableTest {
         List<String> wide = NodeCommand.table(nodes, true).lines().toList();
         assertTrue(
                 wide.get(0)
-                        .contains(
-                                "SINCE   CAUSE    VERSION   BACKEND   PEERS   FROM        APPLIED   TAGS          JOINED"),
+                        .contains("SINCE   REASON   VERSION   BACKEND   PEERS   SOURCE"
+                                + " IP   APPLIED   TAGS          JOINED"),
                 wide.get(0));
         assertTrue(
                 wide.get(1).contains("joined   0.1.0     kernel    3       192.0.2.7   9         site=berlin"),

@@ -46,15 +46,16 @@ class KubernetesSchemaTest {
                     "        - name: manager\n          image",
                     "        - image",
                     "must have required property name"),
-            new Mutation("network.yaml", "networking.k8s.io/v1", "networking.k8s.io/v9", "is of no known kind"),
-            new Mutation("managers.yaml", "targetPort: rest", "targetPort: web", "Service m has the unknown port web"),
+            new Mutation("network.yaml", "networking.k8s.io/v1", "networking.k8s.io/v9", "has an unknown kind"),
+            new Mutation(
+                    "managers.yaml", "targetPort: rest", "targetPort: web", "Service m references unknown port web"),
             new Mutation(
                     "managers.yaml",
                     "port: rest\n              scheme",
                     "port: web\n              scheme",
                     "unknown port"),
             new Mutation("managers.yaml", "clusterIP: None", "clusterIP: 10.0.0.9", "has no headless Service m"),
-            new Mutation("managers.yaml", ").m.wireguard", ").managers.wireguard", "and is known as"),
+            new Mutation("managers.yaml", ").m.wireguard", ").managers.wireguard", "but its DNS name is"),
             new Mutation(
                     "managers.yaml",
                     "- name: data\n              mountPath",
@@ -67,10 +68,10 @@ class KubernetesSchemaTest {
                     "agents.yaml",
                     "matchLabels:\n      app",
                     "matchLabels:\n      ap",
-                    "selects pods other than its own"),
-            new Mutation("network.yaml", "fabric-manager", "fabric-agents", "NetworkPolicy manager selects no pod"),
-            new Mutation("network.yaml", "- port: replication", "- port: raft", "has the unknown port raft"),
-            new Mutation("kustomization.yaml", "  - agents.yaml\n", "", "names other files than there are"));
+                    "has a selector that does not match its pod template"),
+            new Mutation("network.yaml", "fabric-manager", "fabric-agents", "NetworkPolicy manager selects no pods"),
+            new Mutation("network.yaml", "- port: replication", "- port: raft", "references unknown port raft"),
+            new Mutation("kustomization.yaml", "  - agents.yaml\n", "", "does not match the files in its directory"));
 
     private static String run(String... command) throws IOException, InterruptedException {
         Path stdout = WORK_DIR.resolve(command[0] + ".out");
@@ -83,11 +84,11 @@ class KubernetesSchemaTest {
                     .redirectError(stderr.toFile())
                     .start();
         } catch (IOException e) {
-            throw new AssertionError("this check needs the program '" + command[0] + "'", e);
+            throw new AssertionError("this test requires the '" + command[0] + "' command", e);
         }
         boolean finished = process.waitFor(120, TimeUnit.SECONDS);
         process.destroyForcibly();
-        assertTrue(finished && process.exitValue() == 0, command[0] + " fails; see " + stderr.toAbsolutePath());
+        assertTrue(finished && process.exitValue() == 0, command[0] + " failed; see " + stderr.toAbsolutePath());
         return Files.readString(stdout);
     }
 
@@ -111,7 +112,7 @@ class KubernetesSchemaTest {
             Path file = mutatedDir.resolve(mutation.file());
             String text = Files.readString(file);
             int index = text.indexOf(mutation.from());
-            assertTrue(index >= 0, mutation.file() + " has no " + mutation.from());
+            assertTrue(index >= 0, mutation.file() + " does not contain " + mutation.from());
             Files.writeString(
                     file,
                     text.substring(0, index)

@@ -30,7 +30,7 @@ class LauncherScriptTest {
         Files.writeString(home.resolve("release"), "JAVA_VERSION=\"17.0.1\"\n");
         Path java = Files.writeString(
                 home.resolve("bin").resolve("java"),
-                "#!/bin/sh\nall=\"$*\"\necho \"${all##*.Start }, token ${FABRIC_TOKEN-none}\"\n");
+                "#!/bin/sh\nall=\"$*\"\necho \"${all##*.FabricMain }, token ${FABRIC_TOKEN-none}\"\n");
         Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
@@ -63,6 +63,7 @@ class LauncherScriptTest {
     @Test
     void rejectsTokenOptionWithoutValue() throws Exception {
         assertEquals(
-                "fabric: --token needs a value; 'fabric token create' prints it", launch("peer", "join", "--token"));
+                "fabric: --token requires a value; create one with 'fabric token create'",
+                launch("peer", "join", "--token"));
     }
 }

@@ -47,19 +47,19 @@ class StartScriptTest {
         builder.environment().put("FABRIC_DATA", tempDir.resolve("data").toString());
         builder.environment().putAll(environment);
         return builder.redirectErrorStream(true)
-                .redirectOutput(tempDir.resolve("said").toFile())
+                .redirectOutput(tempDir.resolve("output").toFile())
                 .start();
     }
 
     private String output() throws IOException {
-        return Files.readString(tempDir.resolve("said")).strip();
+        return Files.readString(tempDir.resolve("output")).strip();
     }
 
     private String output(String role, Map<String, String> environment) throws IOException, InterruptedException {
         Process process = start(role, environment);
         boolean finished = process.waitFor(20, TimeUnit.SECONDS);
         process.destroyForcibly();
-        assertTrue(finished, "it waits: " + output());
+        assertTrue(finished, "the script did not exit: " + output());
         assertEquals(0, process.exitValue(), output());
         return output();
     }
@@ -85,11 +85,13 @@ class StartScriptTest {
 
         Process joiner = start("manager", podEnvironment("m-1"));
         try {
-            Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> output().contains("waits for a join token"));
-            assertTrue(joiner.isAlive(), "it founds no second cluster");
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(10))
+                    .until(() -> output().contains("waiting for a join token"));
+            assertTrue(joiner.isAlive(), "the script must wait instead of bootstrapping a second cluster");
             Path pendingToken = Files.writeString(tempDir.resolve("token.new"), "the-token\n");
             Files.move(pendingToken, tempDir.resolve("token"), StandardCopyOption.ATOMIC_MOVE);
-            assertTrue(joiner.waitFor(20, TimeUnit.SECONDS), "it waits on");
+            assertTrue(joiner.waitFor(20, TimeUnit.SECONDS), "the script is still waiting after the token was written");
         } finally {
             joiner.destroyForcibly();
         }

@@ -29,7 +29,7 @@ class SystemdUnitsTest {
     /** Writes a copy of a unit that runs the start script from the source tree, with one line replaced. */
     private static Path writeUnit(String name, String line, String replacement) throws IOException {
         String text = Files.readString(Path.of("..", "deploy", "systemd", name));
-        assertTrue(text.contains("\n" + line + "\n"), name + " has no line " + line);
+        assertTrue(text.contains("\n" + line + "\n"), name + " does not contain the line " + line);
         Path launcher = Path.of("..", "deploy", "start").toRealPath();
         return Files.writeString(
                 Files.createDirectories(WORK_DIR).resolve(name),
@@ -67,12 +67,15 @@ class SystemdUnitsTest {
     void unitIsValidAndWithinDocumentedExposure(String name) throws Exception {
         Path intact = writeUnit(name, "KillMode=process", "KillMode=process");
         assertEquals(new ProcessResult(0, ""), verify(intact));
-        assertEquals(0, securityExitStatus(intact), "more than " + MAX_EXPOSURE + " tenths");
+        assertEquals(0, securityExitStatus(intact), "exposure score exceeds " + MAX_EXPOSURE + " tenths");
 
-        assertNotEquals(0, securityExitStatus(writeUnit(name, "NoNewPrivileges=yes", "")), "each line counts");
+        assertNotEquals(
+                0,
+                securityExitStatus(writeUnit(name, "NoNewPrivileges=yes", "")),
+                "removing a hardening option should exceed the threshold");
         assertNotEquals(
                 "",
                 verify(writeUnit(name, "KillMode=process", "KillMod=process")).output(),
-                "a misspelt line is found");
+                "a misspelled directive should be reported");
     }
 }

@@ -43,28 +43,33 @@ class DoctorTest {
 
             List<Finding> healthy = diagnose("m1");
             assertEquals(List.of(), failures(healthy));
-            assertTrue(healthy.contains(Finding.ok("manager", "m1 answers at 127.0.0.1:" + port)), healthy.toString());
-            assertTrue(healthy.contains(Finding.ok("clock", "m1 has the same time")), healthy.toString());
+            assertTrue(
+                    healthy.contains(Finding.ok("manager", "m1 is reachable at 127.0.0.1:" + port)),
+                    healthy.toString());
+            assertTrue(healthy.contains(Finding.ok("clock", "in sync with m1")), healthy.toString());
 
             Path key = root.resolve("m1/node/wireguard.json");
             Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-r--r--"));
-            assertEquals(List.of("rights others may read " + key + ": chmod 600 " + key), failures(diagnose("m1")));
+            assertEquals(
+                    List.of("rights " + key + " is readable by other users: chmod 600 " + key),
+                    failures(diagnose("m1")));
             Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-------"));
 
             server.close();
             assertEquals(
                     List.of(
-                            "port nobody listens at " + port + "/tcp: start the manager: fabric server run",
-                            "port nobody listens at " + server.settings().replicationPort()
+                            "port nothing is listening on " + port + "/tcp: start the manager: fabric server run",
+                            "port nothing is listening on " + server.settings().replicationPort()
                                     + "/tcp: start the manager: fabric server run",
-                            "manager none answers at 127.0.0.1:" + port
-                                    + ": start it, let the port through, or 'fabric node remove' it"),
+                            "manager no response from 127.0.0.1:" + port
+                                    + ": start the manager, open the port, or remove it with 'fabric node remove'"),
                     failures(diagnose("m1")));
             try (ServerSocket otherProcess = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
                 Thread closer = new Thread(() -> acceptAndClose(otherProcess), "another-program");
                 closer.start();
-                assertTrue(
-                        failures(diagnose("m1")).get(0).startsWith("port " + port + "/tcp is taken, and this manager"));
+                assertTrue(failures(diagnose("m1"))
+                        .get(0)
+                        .startsWith("port " + port + "/tcp is in use, but not by this manager"));
             }
         }
     }
@@ -89,17 +94,17 @@ class DoctorTest {
 
             assertTrue(
                     failures.stream()
-                            .anyMatch(line -> line.matches(
-                                    "clock this machine is (59|60) min behind 127.0.0.1:[0-9]+: set both by NTP.*")),
+                            .anyMatch(line -> line.matches("clock this host's clock is (59|60) min behind"
+                                    + " 127.0.0.1:[0-9]+: sync both with NTP.*")),
                     failures.toString());
             assertTrue(
                     failures.stream()
                             .anyMatch(
-                                    line -> line.matches("manager the certificate of 127.0.0.1:[0-9]+ is not valid now,"
-                                            + " by the clock here: mend the clock")),
+                                    line -> line.matches("manager the certificate of 127.0.0.1:[0-9]+ is expired or not"
+                                            + " yet valid according to the local clock: correct the clock")),
                     failures.toString());
             assertTrue(
-                    failures.stream().anyMatch(line -> line.startsWith("certificate it is valid only from ")),
+                    failures.stream().anyMatch(line -> line.startsWith("certificate not valid before ")),
                     failures.toString());
         }
     }
@@ -136,6 +141,6 @@ class DoctorTest {
     void reportsCorruptDataDirectory() throws Exception {
         Files.writeString(Files.createDirectories(root.resolve("m1")).resolve("settings.json"), "{");
 
-        assertTrue(failures(diagnose("m1")).get(0).startsWith("data " + root.resolve("m1") + " cannot be read: "));
+        assertTrue(failures(diagnose("m1")).get(0).startsWith("data cannot read " + root.resolve("m1") + ": "));
     }
 }

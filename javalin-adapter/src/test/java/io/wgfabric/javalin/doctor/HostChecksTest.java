@@ -45,7 +45,7 @@ class HostChecksTest {
         ProcessPrivileges user = ProcessPrivileges.parse("Uid:\t1000\t1000\t1000\t1000\nCapEff:\t0000000000000000\n");
 
         assertEquals(
-                "this is user 1000, not root: repeat it as root, and run the node so",
+                "running as user 1000, not root: run this command and the node as root",
                 assertFailed(HostChecks.checkPrivileges(user, true)));
         assertEquals(Severity.OK, HostChecks.checkPrivileges(user, false).severity());
         assertEquals(
@@ -116,7 +116,7 @@ class HostChecksTest {
                 "wireguard");
 
         assertEquals(Severity.OK, checkVersion.apply("v0.0.20220316").severity());
-        assertTrue(checkVersion.apply("v0.0.20230223").toString().contains("loses packets to peers on IPv6"));
+        assertTrue(checkVersion.apply("v0.0.20230223").toString().contains("drops packets to IPv6 peers"));
     }
 
     @Test
@@ -126,7 +126,7 @@ class HostChecksTest {
                         true, true, false, "wireguard-go", true, version, true, false, true)),
                 "wireguard");
 
-        assertTrue(checkVersion.apply("v0.0.20230223").toString().contains("answers from this host's first address"));
+        assertTrue(checkVersion.apply("v0.0.20230223").toString().contains("replies from this host's primary address"));
         assertEquals(Severity.OK, checkVersion.apply("v0.0.20220316").severity());
     }
 
@@ -149,7 +149,7 @@ class HostChecksTest {
         Path dataDir = Path.of("/var/lib/fabric");
 
         assertTrue(assertFailed(HostChecks.checkDisk(dataDir, 12L << 20))
-                .startsWith("12 MiB are free for /var/lib/fabric: free"));
+                .startsWith("12 MiB free in /var/lib/fabric: free"));
         assertEquals(
                 Severity.WARNING,
                 HostChecks.checkDisk(dataDir, HostChecks.MIN_FREE_BYTES).severity());
@@ -171,9 +171,10 @@ class HostChecksTest {
 
         assertEquals(2, findings.size());
         assertEquals(
-                new Finding("rights", Severity.WARNING, "others may look into " + tempDir, "chmod 700 " + tempDir),
+                new Finding(
+                        "rights", Severity.WARNING, tempDir + " is accessible to other users", "chmod 700 " + tempDir),
                 findings.get(0));
-        assertEquals("others may read " + key + ": chmod 600 " + key, assertFailed(findings.get(1)));
+        assertEquals(key + " is readable by other users: chmod 600 " + key, assertFailed(findings.get(1)));
     }
 
     @Test
@@ -182,7 +183,7 @@ class HostChecksTest {
 
         List<Finding> findings = HostChecks.checkPermissions(HostProbe.fileModes(List.of(tempDir)));
 
-        assertEquals("others may change " + tempDir + ": chmod 700 " + tempDir, assertFailed(findings.get(0)));
+        assertEquals(tempDir + " is writable by other users: chmod 700 " + tempDir, assertFailed(findings.get(0)));
         Files.setPosixFilePermissions(tempDir, PosixFilePermissions.fromString("rwx------"));
         assertEquals(
                 Severity.OK,
@@ -199,14 +200,14 @@ class HostChecksTest {
         SortedMap<String, Integer> limits = new TreeMap<>(Map.of("v4", 1024, "v6", 4096));
         assertEquals(
                 List.of(new Finding(
-                        "limits",
-                        Severity.WARNING,
-                        "1100 nodes, and the kernel keeps 1024 neighbours",
-                        "sysctl -w v4=2200")),
+                        "limits", Severity.WARNING, "1100 nodes, neighbor table limit 1024", "sysctl -w v4=2200")),
                 HostChecks.checkNeighborLimits(1100, limits));
         assertEquals(
                 Severity.OK, HostChecks.checkNeighborLimits(100, limits).get(0).severity());
-        assertEquals(List.of(), HostChecks.checkNeighborLimits(5000, new TreeMap<>()), "a container does not see them");
+        assertEquals(
+                List.of(),
+                HostChecks.checkNeighborLimits(5000, new TreeMap<>()),
+                "no finding where the limits are not visible, as in a container");
     }
 
     @Test

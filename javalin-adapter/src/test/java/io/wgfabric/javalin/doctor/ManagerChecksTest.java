@@ -44,12 +44,14 @@ class ManagerChecksTest {
         Finding smallSkew = ManagerChecks.checkClock(reportWithSkew(Duration.ofSeconds(30)));
         assertEquals(Severity.WARNING, smallSkew.severity());
         assertEquals(
-                "this machine is 30 s behind m1: set both by NTP; from 5 minutes on certificates are refused",
+                "this host's clock is 30 s behind m1: sync both with NTP before"
+                        + " the skew reaches 5 minutes and certificates are rejected",
                 smallSkew.summary());
         Finding largeSkew = ManagerChecks.checkClock(reportWithSkew(Duration.ofMinutes(-5)));
         assertEquals(Severity.FAILED, largeSkew.severity());
         assertEquals(
-                "this machine is 300 s ahead of m1: set both by NTP; certificates are refused from 5 minutes on",
+                "this host's clock is 300 s ahead of m1: sync both with NTP;"
+                        + " certificates are rejected at a skew of 5 minutes or more",
                 largeSkew.summary());
     }
 
@@ -68,13 +70,16 @@ class ManagerChecksTest {
 
         assertEquals(Severity.FAILED, down.severity());
         assertEquals(
-                "none answers at m2:7443: start it, let the port through, or 'fabric node remove' it", down.summary());
-        assertTrue(ManagerChecks.checkReachability(
-                        failedReport(ControlException.UNREACHABLE, "untrusted", "no authority"))
-                .summary()
-                .startsWith("m2:7443 does not prove to be of this cluster: look who has that port (no authority)"));
+                "no response from m2:7443: start the manager, open the"
+                        + " port, or remove it with 'fabric node remove'",
+                down.summary());
+        assertTrue(
+                ManagerChecks.checkReachability(failedReport(ControlException.UNREACHABLE, "untrusted", "unknown CA"))
+                        .summary()
+                        .startsWith("cannot verify that m2:7443 belongs to this cluster: check"
+                                + " which process is using that port (unknown CA)"));
         assertEquals(
-                "m2:7443 refuses: node n-1 was removed",
+                "m2:7443 rejected the request: node n-1 was removed",
                 ManagerChecks.checkReachability(failedReport(403, "node-removed", "node n-1 was removed"))
                         .summary());
     }
@@ -108,8 +113,8 @@ class ManagerChecksTest {
         assertEquals(1, findings.size());
         assertEquals(Severity.FAILED, findings.get(0).severity());
         assertEquals(
-                "at revision 7 m1 has aaaaaaaaaaaa, m2 has bb, m3 has aaaaaaaaaaaa: replace the one that differs from"
-                        + " the others (docs/RUNBOOK.md)",
+                "state digests differ at revision 7 (m1 has aaaaaaaaaaaa, m2 has bb, m3 has"
+                        + " aaaaaaaaaaaa): replace the diverged manager (see docs/RUNBOOK.md)",
                 findings.get(0).summary());
     }
 
@@ -119,14 +124,14 @@ class ManagerChecksTest {
 
         assertEquals(1, findings.size());
         assertEquals(Severity.WARNING, findings.get(0).severity());
-        assertTrue(findings.get(0).summary().startsWith("m2 is behind, at revision 7 of 9: "));
+        assertTrue(findings.get(0).summary().startsWith("m2 is lagging at revision 7 of 9: "));
     }
 
     @Test
     void passesWhenDigestsMatch() {
         List<Finding> findings = ManagerChecks.checkState(List.of(report("m1", 7, "aa"), report("m2", 7, "aa")));
 
-        assertEquals(List.of(Finding.ok("state", "revision 7, digest aa at 2 managers")), findings);
+        assertEquals(List.of(Finding.ok("state", "revision 7, digest aa on 2 managers")), findings);
         assertEquals(List.of(), ManagerChecks.checkState(List.of()));
     }
 
@@ -141,24 +146,25 @@ class ManagerChecksTest {
         Finding finding = ManagerChecks.checkState(List.of(leaderless)).get(0);
 
         assertEquals(Severity.FAILED, finding.severity());
-        assertTrue(finding.summary().startsWith("nobody leads, so nothing is decided: start more managers"));
+        assertTrue(finding.summary()
+                .startsWith("the cluster has no leader and cannot commit changes: start enough managers"));
     }
 
     @Test
     void mapsNodeStatusToFinding() {
         assertEquals(Severity.OK, checkNodeStatus("online").severity());
         assertEquals(
-                "web-1 waits for approval: fabric node approve web-1",
+                "web-1 is pending approval: fabric node approve web-1",
                 checkNodeStatus("pending").summary());
         assertEquals(Severity.WARNING, checkNodeStatus("suspect").severity());
         assertEquals(
-                "web-1 is in quarantine: odd traffic: when that is settled, fabric node release web-1",
+                "web-1 is quarantined: odd traffic: once resolved, run: fabric node release web-1",
                 checkNodeStatus("quarantined").summary());
         assertEquals(
                 new Finding(
                         "node",
                         Severity.FAILED,
-                        "the managers do not hear web-1",
+                        "the managers receive no heartbeats from web-1",
                         "start it: fabric peer run --data /d"),
                 checkNodeStatus("offline"));
     }

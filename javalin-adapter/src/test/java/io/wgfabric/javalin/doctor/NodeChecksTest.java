@@ -36,11 +36,11 @@ class NodeChecksTest {
         Finding overdue = checkCertificateAtAge(Duration.ofDays(6));
         assertEquals(Severity.WARNING, overdue.severity());
         assertEquals(
-                "valid until 2026-03-08T00:00:00Z, and should have been renewed: start the node, or mend what its log"
-                        + " says: " + START_COMMAND,
+                "valid until 2026-03-08T00:00:00Z, but renewal is overdue:"
+                        + " check the node's log for errors, or start the node: " + START_COMMAND,
                 overdue.summary());
         assertEquals(
-                "it expired at 2026-03-08T00:00:00Z: start the node, and it renews: " + START_COMMAND,
+                "expired at 2026-03-08T00:00:00Z: start the node to renew it: " + START_COMMAND,
                 assertFailed(checkCertificateAtAge(Duration.ofDays(8))));
     }
 
@@ -52,50 +52,50 @@ class NodeChecksTest {
     @Test
     void attributesNotYetValidCertificateToClockSkew() {
         assertEquals(
-                "it is valid only from 2026-03-01T00:00:00Z on: set the clock of this machine, with NTP",
+                "not valid before 2026-03-01T00:00:00Z: sync this host's clock with NTP",
                 assertFailed(checkCertificateAtAge(Duration.ofHours(-1))));
         Instant before = NOT_BEFORE.minusSeconds(3600);
         assertEquals(
-                "it is valid only from 2026-03-01T00:00:00Z on, since the clock of who issued it was ahead: start the"
-                        + " node, and it renews: " + START_COMMAND,
+                "not valid before 2026-03-01T00:00:00Z because the issuer's"
+                        + " clock was ahead: start the node to renew it: " + START_COMMAND,
                 assertFailed(NodeChecks.checkCertificate(
                         NOT_BEFORE, NOT_AFTER, before, Duration.ofSeconds(1), START_COMMAND)));
         assertEquals(
-                "it is valid only from 2026-03-01T00:00:00Z on: compare the clock here with the managers', and set the"
-                        + " wrong one by NTP",
+                "not valid before 2026-03-01T00:00:00Z: compare the local clock"
+                        + " with the managers' clocks and sync the wrong one with NTP",
                 assertFailed(NodeChecks.checkCertificate(NOT_BEFORE, NOT_AFTER, before, null, START_COMMAND)));
     }
 
     @Test
     void failsIfManagerPortIsClosedOrInUse() {
         assertEquals(
-                "nobody listens at 7443/tcp: start the manager: fabric server run",
+                "nothing is listening on 7443/tcp: start the manager: fabric server run",
                 assertFailed(NodeChecks.checkListener(7443, "--port", PortOwner.NONE)));
         assertEquals(
-                "7443/tcp is taken, and this manager does not answer there: look who has it (ss -ltnp) and stop that, or:"
-                        + " fabric server run --port PORT",
+                "7443/tcp is in use, but not by this manager: find the process (ss"
+                        + " -ltnp) and stop it, or run: fabric server run --port PORT",
                 assertFailed(NodeChecks.checkListener(7443, "--port", PortOwner.OTHER_PROCESS)));
         assertEquals(
                 Severity.OK,
                 NodeChecks.checkListener(7443, "--port", PortOwner.THIS_MANAGER).severity());
         assertEquals(
-                "replication does not reach m2:7800: start that manager, or let the port through",
+                "replication port m2:7800 is unreachable: start that manager or open the port",
                 assertFailed(NodeChecks.checkReplication("m2:7800", false)));
     }
 
     @Test
     void failsIfWireGuardPortIsUnboundOrInUse() {
         assertEquals(
-                "wgf0 is not there, and nobody has 51820/udp: start the node: " + START_COMMAND,
+                "wgf0 does not exist and nothing is listening on 51820/udp: start the node: " + START_COMMAND,
                 assertFailed(
                         NodeChecks.checkInterface(new InterfaceState("wgf0", false, 51_820, false), START_COMMAND)));
         assertEquals(
-                "another program has 51820/udp, and wgf0 is not there: stop that program (ss -lunp), then: "
-                        + START_COMMAND,
+                "51820/udp is in use by another process and wgf0 does not"
+                        + " exist: stop that process (ss -lunp), then run: " + START_COMMAND,
                 assertFailed(
                         NodeChecks.checkInterface(new InterfaceState("wgf0", false, 51_820, true), START_COMMAND)));
         assertEquals(
-                "nobody has 51820/udp, though wgf0 is there: start the node: " + START_COMMAND,
+                "wgf0 exists, but nothing is listening on 51820/udp: start the node: " + START_COMMAND,
                 assertFailed(
                         NodeChecks.checkInterface(new InterfaceState("wgf0", true, 51_820, false), START_COMMAND)));
         assertEquals(
@@ -117,8 +117,7 @@ class NodeChecksTest {
         Finding inUse = NodeChecks.checkPortAvailable("51820/udp", "--wireguard-port", true);
         assertEquals(Severity.WARNING, inUse.severity());
         assertEquals(
-                "51820/udp is taken by another program: a node here needs --wireguard-port with another",
-                inUse.summary());
+                "51820/udp is in use by another process: choose another port with --wireguard-port", inUse.summary());
         assertEquals(
                 Severity.OK,
                 NodeChecks.checkPortAvailable("51820/udp", "--wireguard-port", false)
@@ -132,7 +131,7 @@ class NodeChecksTest {
     @Test
     void failsIfMtuExceedsLinkMtu() {
         assertEquals(
-                "wgf0 has 1420, too much for 1450 of eth0: ip link set dev wgf0 mtu 1370",
+                "wgf0 MTU 1420 is too large for eth0 MTU 1450: ip link set dev wgf0 mtu 1370",
                 assertFailed(NodeChecks.checkMtu(underlay(1420, 1450, false), null)));
         assertEquals(
                 Severity.OK,
@@ -147,15 +146,15 @@ class NodeChecksTest {
         UnderlayPath path = underlay(1420, 1500, false);
 
         assertEquals(
-                "packets of 1480 bytes do not get to 192.0.2.1, smaller do: ip link set dev eth0 mtu 1400, then start"
-                        + " the node again",
+                "packets of 1480 bytes do not reach 192.0.2.1, but smaller ones"
+                        + " do: ip link set dev eth0 mtu 1400, then restart the node",
                 assertFailed(NodeChecks.checkMtu(path, new MtuProbeResult(true, false, 1400))));
         assertTrue(assertFailed(NodeChecks.checkMtu(path, new MtuProbeResult(true, false, 0)))
                 .contains("lower the MTU of eth0"));
         assertEquals(
                 Severity.OK,
                 NodeChecks.checkMtu(path, new MtuProbeResult(false, false, 0)).severity(),
-                "who answers no echo says nothing about sizes");
+                "the probe is inconclusive if the host ignores all pings");
         assertEquals(
                 Severity.OK,
                 NodeChecks.checkMtu(path, new MtuProbeResult(true, true, 0)).severity());

@@ -10,7 +10,7 @@ import tools.jackson.databind.JsonNode;
 class PairChecksTest {
     private static PairChecks.PairMember member(String id, String status, String pair) {
         JsonNode node = Json.mapper().readTree("""
-                {"id":"n-%s","name":"%s","status":"%s","cause":"its heartbeats arrive",
+                {"id":"n-%s","name":"%s","status":"%s","cause":"sending heartbeats",
                  "endpoints":{"mainPort":51820}}""".formatted(id, id, status));
         return new PairChecks.PairMember(node, Json.mapper().readTree("[" + pair + "]"));
     }
@@ -24,7 +24,7 @@ class PairChecksTest {
     @Test
     void skipsPathChecksIfNodeIsUnavailable() {
         assertEquals(
-                List.of("ok web is online", "FAILED db is quarantined, its heartbeats arrive: fabric node release db"),
+                List.of("ok web is online", "FAILED db is quarantined, sending heartbeats: fabric node release db"),
                 diagnose(member("web", "online", ""), member("db", "quarantined", "")));
     }
 
@@ -34,9 +34,9 @@ class PairChecksTest {
                 List.of(
                         "ok web is online",
                         "ok db is online",
-                        "ok web to db is direct, with a handshake 12 s ago",
-                        "warn db to web goes through m1: for a direct way let 51820/udp of db or 51820/udp of web"
-                                + " through firewalls and NATs"),
+                        "ok web to db is direct, last handshake 12 s ago",
+                        "warn db to web is relayed through m1: for a direct path, allow 51820/udp"
+                                + " on db or 51820/udp on web through firewalls and NATs"),
                 diagnose(
                         member("web", "online", "{\"node\":\"n-db\",\"path\":\"direct\",\"handshakeSeconds\":12}"),
                         member("db", "online", "{\"node\":\"n-web\",\"path\":\"relayed\",\"via\":\"m1\"}")));
@@ -48,9 +48,9 @@ class PairChecksTest {
                 member("web", "online", "{\"node\":\"n-db\",\"path\":\"direct\"}"),
                 member("db", "online", "{\"node\":\"n-x\",\"path\":\"direct\"}"));
         assertEquals(
-                "FAILED web to db has no session: let 51820/udp of db through firewalls, or make a node a hub that both"
-                        + " reach: fabric node hub",
+                "FAILED web to db has no WireGuard session: allow 51820/udp on db through"
+                        + " firewalls, or make a node that both can reach a hub: fabric node hub",
                 lines.get(2));
-        assertEquals("warn db has not told of web yet: ask again in a minute", lines.get(3));
+        assertEquals("warn db has not reported on web yet: retry in a minute", lines.get(3));
     }
 }

@@ -16,7 +16,7 @@ class PerSourceQuotaTest {
         assertFalse(quota.tryAcquire("192.0.2.2", 5));
         assertTrue(quota.tryAcquire("192.0.2.2", 4));
         assertFalse(quota.tryAcquire("192.0.2.3", 1));
-        assertTrue(quota.tryAcquire("192.0.2.3", 0), "nothing always fits");
+        assertTrue(quota.tryAcquire("192.0.2.3", 0), "acquiring zero should always succeed");
     }
 
     @Test

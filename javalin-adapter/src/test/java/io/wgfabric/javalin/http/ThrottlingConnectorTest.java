@@ -48,7 +48,8 @@ class ThrottlingConnectorTest {
             int accepted = connector.getConnectedEndPoints().size();
             long maxAccepted = connector.getAcceptors()
                     * (2 + (System.nanoTime() - start) / ThrottlingConnector.MAX_ACCEPT_DELAY.toNanos());
-            assertTrue(accepted <= maxAccepted, accepted + " are let in, not at most " + maxAccepted);
+            assertTrue(
+                    accepted <= maxAccepted, "accepted " + accepted + " connections, expected at most " + maxAccepted);
 
             busy.countDown();
 

@@ -125,14 +125,14 @@ class AccessibilityTest {
                 return;
             }
         }
-        throw new AssertionError("Tab does not lead to " + selector);
+        throw new AssertionError("cannot reach " + selector + " with the Tab key");
     }
 
     @Test
     void supportsKeyboardOnlyNavigation() throws Exception {
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
             Page page = WebUiActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
-            assertThat(page.getByLabel("or the credential in it")).isFocused();
+            assertThat(page.getByLabel("Or paste a credential")).isFocused();
             page.keyboard()
                     .insertText(Json.mapper()
                             .readTree(Files.readString(fabric.adminFile()))

@@ -95,16 +95,16 @@ class CommonTasksBrowserTest {
     }
 
     private void runNodeTasks() throws Throwable {
-        runTask("add a machine", () -> {
-            WebUiActions.button(page, "Add a machine").click();
-            confirm("Get the line");
+        runTask("add a node", () -> {
+            WebUiActions.button(page, "Add node").click();
+            confirm("Generate command");
             String joinCommand = page.locator(".joinline").innerText();
             fabric.nodes.join("web-1", joinCommand.substring(joinCommand.lastIndexOf(' ') + 1));
             confirm("Done");
             assertThat(page.locator(".joinline")).hasCount(0);
         });
         runTask("add a device", () -> {
-            WebUiActions.button(page, "Add a device").click();
+            WebUiActions.button(page, "Add device").click();
             page.getByLabel("Name", new Page.GetByLabelOptions().setExact(true)).fill("phone-1");
             WebUiActions.button(page, "Add device").click();
             assertThat(page.locator("img.qr")).isVisible();
@@ -123,7 +123,7 @@ class CommonTasksBrowserTest {
                             .text());
             WebUiActions.button(page.locator(".trouble"), "Approve").click();
             confirm("Approve");
-            assertThat(page.locator("main")).containsText("All managers and nodes are well");
+            assertThat(page.locator("main")).containsText("All nodes are healthy");
         });
         runTask("rename and tag", () -> {
             WebUiActions.navigate(page, "Nodes");
@@ -157,18 +157,18 @@ class CommonTasksBrowserTest {
             confirm("Approve");
             assertThat(route).containsText("approved");
         });
-        runTask("add a name", () -> {
-            WebUiActions.navigate(page, "Names");
+        runTask("add a DNS record", () -> {
+            WebUiActions.navigate(page, "DNS");
             page.locator("#name").fill("printer");
             page.locator("#target").fill("192.168.7.9");
-            WebUiActions.button(page, "Add name").click();
+            WebUiActions.button(page, "Add record").click();
             assertThat(WebUiActions.row(page, "printer")).containsText("192.168.7.9");
         });
         runTask("set the policy", () -> {
-            WebUiActions.navigate(page, "Access");
-            page.getByLabel("A policy in JSON").fill("{\"rules\":[{\"from\":[\"tag:web\"],\"to\":[\"*\"]}]}");
-            WebUiActions.button(page, "Set").click();
-            confirm("Set");
+            WebUiActions.navigate(page, "Access policy");
+            page.getByLabel("Policy (JSON)").fill("{\"rules\":[{\"from\":[\"tag:web\"],\"to\":[\"*\"]}]}");
+            WebUiActions.button(page, "Apply").click();
+            confirm("Apply");
             assertThat(WebUiActions.row(page, "tag:web")).isVisible();
         });
     }
@@ -176,7 +176,7 @@ class CommonTasksBrowserTest {
     private void runClusterTasks() throws Throwable {
         runTask("change the topology", () -> {
             WebUiActions.navigate(page, "Settings");
-            WebUiActions.button(page, "Change the mesh").click();
+            WebUiActions.button(page, "Edit mesh settings").click();
             page.getByLabel("Topology").selectOption("hub");
             confirm("Save");
             page.waitForCondition(
@@ -194,7 +194,7 @@ class CommonTasksBrowserTest {
         });
         runTask("back up", () -> {
             WebUiActions.navigate(page, "Settings");
-            Download file = page.waitForDownload(WebUiActions.button(page, "Download a backup")::click);
+            Download file = page.waitForDownload(WebUiActions.button(page, "Download backup")::click);
             assertTrue(Files.size(file.path()) > 1_000);
         });
     }

@@ -185,7 +185,7 @@ class DashboardQueriesTest {
         // On a busy host, a manager may have missed a scrape.
         await().atMost(TIMEOUT).until(() -> stateOf("FabricManagerDown").equals("inactive"));
         fixture.managers.get(2).close();
-        await("the loss of a manager is noticed")
+        await("FabricManagerDown alert to become pending")
                 .atMost(TIMEOUT)
                 .until(() -> stateOf("FabricManagerDown").equals("pending"));
     }

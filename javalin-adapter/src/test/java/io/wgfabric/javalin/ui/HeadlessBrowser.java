@@ -67,7 +67,7 @@ final class HeadlessBrowser implements AutoCloseable {
     private static com.microsoft.playwright.Browser launch() {
         for (Path program : List.of(CHROMIUM, NODE)) {
             if (!Files.isExecutable(program)) {
-                throw new AssertionError("this check needs the program " + program);
+                throw new AssertionError("this test requires " + program);
             }
         }
         if (!Files.exists(DRIVER_DIR)) {
@@ -86,7 +86,7 @@ final class HeadlessBrowser implements AutoCloseable {
     private static void unpackDriver() {
         try {
             URI resource = Objects.requireNonNull(
-                            Playwright.class.getResource(DRIVER_RESOURCE + "/cli.js"), "Playwright's driver")
+                            Playwright.class.getResource(DRIVER_RESOURCE + "/cli.js"), "Playwright driver not found")
                     .toURI();
             try (FileSystem jar = FileSystems.newFileSystem(resource, Map.of());
                     Stream<Path> files = Files.walk(jar.getPath(DRIVER_RESOURCE))) {

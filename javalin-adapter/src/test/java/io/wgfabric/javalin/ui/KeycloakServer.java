@@ -46,7 +46,8 @@ final class KeycloakServer implements AutoCloseable {
 
     /** @param uiPort the port of the manager whose web UI is the redirect target */
     KeycloakServer(Path logDir, int uiPort) throws IOException {
-        Path home = Path.of(Objects.requireNonNull(System.getProperty("keycloak.home"), "this check needs -Pkeycloak"));
+        Path home =
+                Path.of(Objects.requireNonNull(System.getProperty("keycloak.home"), "this test requires -Pkeycloak"));
         Path imports = Files.createDirectories(home.resolve("data/import"));
         for (String realm : List.of("staff", "others")) {
             Files.writeString(
@@ -81,7 +82,7 @@ final class KeycloakServer implements AutoCloseable {
                     .atMost(Duration.ofMinutes(5))
                     .until(() -> !process.isAlive() || Files.readString(log).contains("Listening on"));
             if (!process.isAlive()) {
-                throw new IOException("Keycloak has ended: " + Files.readString(log));
+                throw new IOException("Keycloak exited: " + Files.readString(log));
             }
         } catch (IOException | RuntimeException e) {
             close();
@@ -123,7 +124,7 @@ final class KeycloakServer implements AutoCloseable {
         HttpResponse<String> response =
                 http.send(request.timeout(Duration.ofMinutes(1)).build(), HttpResponse.BodyHandlers.ofString());
         if (response.statusCode() >= 300) {
-            throw new IOException("Keycloak answers " + response.statusCode() + ": " + response.body());
+            throw new IOException("Keycloak returned HTTP " + response.statusCode() + ": " + response.body());
         }
         return response.body();
     }

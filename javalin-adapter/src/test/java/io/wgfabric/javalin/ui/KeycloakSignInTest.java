@@ -61,7 +61,7 @@ class KeycloakSignInTest {
                 "signIn: {issuer: '%s', client: %s, roles: {network: admin, developers: viewer}, recheckSeconds: %d}"
                         .formatted(keycloak.issuer("staff"), KeycloakServer.CLIENT, RECHECK_INTERVAL.toSeconds()));
         assertEquals(
-                "+ sign-in\n1 change made.\n",
+                "+ sign-in\n1 change applied.\n",
                 run("apply", file.toString(), "--context", fabric.adminFile().toString()));
     }
 
@@ -121,25 +121,25 @@ class KeycloakSignInTest {
             assertThat(page.locator("#who")).containsText("alice (admin)");
             String output = signInTerminal(browser, "alice");
             System.out.print(output);
-            assertTrue(output.endsWith("Signed in as alice, with access admin.\n"), output);
+            assertTrue(output.endsWith("Signed in as alice with role admin.\n"), output);
 
             // Both sessions outlive their initial tokens.
             await().during(RECHECK_INTERVAL.plus(UI_POLL_MARGIN))
                     .pollInterval(Duration.ofSeconds(1))
                     .until(() -> run("status").startsWith("Cluster"));
-            WebUiActions.button(page, "Add a machine").click();
-            WebUiActions.button(page, "Get the line").click();
+            WebUiActions.button(page, "Add node").click();
+            WebUiActions.button(page, "Generate command").click();
             WebUiActions.button(page, "Done").click();
-            WebUiActions.navigate(page, "Audit");
+            WebUiActions.navigate(page, "Audit log");
             assertThat(WebUiActions.row(page, "admin:alice")).containsText("create-token");
 
             keycloak.disableUser("alice");
             long disabledAt = System.nanoTime();
-            await().until(() -> run("status").contains("sign in again: fabric operator login"));
+            await().until(() -> run("status").contains("sign in again with 'fabric operator login'"));
             Duration cliDelay = Duration.ofNanos(System.nanoTime() - disabledAt);
             assertThat(WebUiActions.heading(page, "Sign in")).isVisible();
             Duration uiDelay = Duration.ofNanos(System.nanoTime() - disabledAt);
-            System.out.println("after the account was closed: the terminal in " + cliDelay + ", the page in " + uiDelay
+            System.out.println("Sessions ended after disabling the user: CLI in " + cliDelay + ", web UI in " + uiDelay
                     + "; " + run("status"));
             assertTrue(uiDelay.compareTo(RECHECK_INTERVAL.plus(UI_POLL_MARGIN)) <= 0, uiDelay.toString());
         }
@@ -177,9 +177,9 @@ class KeycloakSignInTest {
         SignedJWT parsed = SignedJWT.parse(genuine);
         SignedJWT forged = new SignedJWT(parsed.getHeader(), parsed.getJWTClaimsSet());
         forged.sign(new RSASSASigner(new RSAKeyGenerator(2048).generate()));
-        assertRejected("has not signed", forged.serialize());
-        assertRejected("has not signed", keycloak.idToken("others", KeycloakServer.CLIENT, "bob"));
-        assertRejected("made for something else", keycloak.idToken("staff", KeycloakServer.OTHER_CLIENT, "bob"));
+        assertRejected("is not signed", forged.serialize());
+        assertRejected("is not signed", keycloak.idToken("others", KeycloakServer.CLIENT, "bob"));
+        assertRejected("issued for another client", keycloak.idToken("staff", KeycloakServer.OTHER_CLIENT, "bob"));
 
         Instant expiry = parsed.getJWTClaimsSet().getIssueTime().toInstant().plus(RECHECK_INTERVAL);
         await().until(() -> Instant.now().isAfter(expiry));

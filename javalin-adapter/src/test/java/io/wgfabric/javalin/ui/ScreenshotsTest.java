@@ -60,7 +60,7 @@ class ScreenshotsTest {
         Path file = OUTPUT_DIR.resolve(name + ".png");
         writePng(ImageIO.read(new ByteArrayInputStream(page.screenshot())), file);
         long bytes = Files.size(file);
-        assertTrue(bytes <= MAX_BYTES, () -> file + " has " + bytes + " bytes");
+        assertTrue(bytes <= MAX_BYTES, () -> file + " is too large: " + bytes + " bytes");
     }
 
     /** Writes an indexed-color PNG with maximum compression, because the browser's encoder favors speed. */
@@ -149,7 +149,7 @@ class ScreenshotsTest {
                 WebUiCluster fabric = startCluster("few", 3)) {
             Page page = WebUiActions.signIn(
                     browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
-            assertThat(page.locator("main")).containsText("All managers and nodes are well");
+            assertThat(page.locator("main")).containsText("All nodes are healthy");
             capture(page, "empty");
             for (String name : List.of("berlin-1", "berlin-2", "paris-1")) {
                 fabric.nodes.join(name, fabric.createToken(1));
@@ -157,7 +157,7 @@ class ScreenshotsTest {
             assertThat(page.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
             capture(page, "overview-6");
             WebUiActions.navigate(page, "Mesh");
-            page.getByLabel("Pairs of").selectOption("paris-1");
+            page.getByLabel("Show pairs for").selectOption("paris-1");
             capture(page, "mesh-6-chosen");
             Page dark = WebUiActions.signIn(
                     browser, HeadlessBrowser.DisplayProfile.DARK, fabric.port(), fabric.adminFile());
@@ -175,16 +175,16 @@ class ScreenshotsTest {
                     {'rules':[{'from':['node:berlin-1'],'to':['node:paris-1'],'ports':['tcp/5432']},
                       {'from':['role:manager'],'to':['*'],'ports':['tcp/22','tcp/443']}],
                      'tests':[{'from':'node:berlin-2','to':'node:paris-1','deny':['tcp/5432']}]}""");
-            WebUiActions.navigate(page, "Access");
+            WebUiActions.navigate(page, "Access policy");
             page.getByLabel("From").fill("berlin-2");
             page.getByLabel("To", new Page.GetByLabelOptions().setExact(true)).fill("paris-1");
             page.getByLabel("Port").fill("tcp/5432");
-            WebUiActions.button(page, "May it?").click();
+            WebUiActions.button(page, "Check access").click();
             assertThat(page.locator("main [role=status]").first()).containsText("No: ");
             capture(page, "access");
 
             WebUiActions.navigate(page, "Tokens");
-            page.getByLabel("Tags, by commas").fill("office");
+            page.getByLabel("Tags (comma-separated)").fill("office");
             WebUiActions.button(page, "Create token").click();
             assertThat(page.locator(".joinline")).isVisible();
             capture(page, "token");

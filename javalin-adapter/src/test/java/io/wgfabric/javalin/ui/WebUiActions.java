@@ -14,13 +14,13 @@ final class WebUiActions {
         "Nodes",
         "Mesh",
         "Routes",
-        "Names",
-        "Access",
+        "DNS",
+        "Access policy",
         "Tokens",
         "Addresses",
         "Operators",
         "Settings",
-        "Audit",
+        "Audit log",
         "Metrics"
     };
 

@@ -76,7 +76,7 @@ class WebUiBrowserTest {
     void closeBrowser() {
         List<String> errors = browser.consoleErrors();
         browser.close();
-        assertEquals(List.of(), errors, "the browser's console");
+        assertEquals(List.of(), errors, "unexpected errors in the browser console");
     }
 
     private Page signInAsAdmin() {
@@ -105,13 +105,13 @@ class WebUiBrowserTest {
         for (String invalid : List.of("", "[]", "{\"credential\":7}", "no JSON")) {
             page.getByLabel("operator.json").setInputFiles(Files.writeString(root.resolve("wrong.json"), invalid));
             WebUiActions.button(page, "Sign in").click();
-            assertThat(page.locator("form [role=alert]")).hasText("this is no operator's file");
+            assertThat(page.locator("form [role=alert]")).hasText("not a valid operator credential file");
         }
-        page.getByLabel("or the credential in it").fill("wgfop.o-0000000000007." + "A".repeat(43));
+        page.getByLabel("Or paste a credential").fill("wgfop.o-0000000000007." + "A".repeat(43));
         WebUiActions.button(page, "Sign in").click();
 
         assertThat(page.locator("form [role=alert]")).containsText("credential");
-        assertThat(page.getByLabel("or the credential in it")).hasValue("");
+        assertThat(page.getByLabel("Or paste a credential")).hasValue("");
         browser.discardUnauthorizedErrors();
         assertThat(WebUiActions.heading(page, "Sign in")).isVisible();
     }
@@ -120,8 +120,8 @@ class WebUiBrowserTest {
     void showsCopyableJoinCommandOnlyOnce() throws Exception {
         Page page = signInAsAdmin();
         WebUiActions.navigate(page, "Tokens");
-        page.getByLabel("Uses (0: any number)").fill("1");
-        page.getByLabel("Tags, by commas").fill("blue, eu-1");
+        page.getByLabel("Maximum uses (0 = unlimited)").fill("1");
+        page.getByLabel("Tags (comma-separated)").fill("blue, eu-1");
         WebUiActions.button(page, "Create token").click();
         Locator commandElement = page.locator(".joinline");
         assertThat(commandElement).hasText(Pattern.compile("fabric peer join --token \\S{100,}"));
@@ -129,14 +129,14 @@ class WebUiBrowserTest {
         String secret = joinCommand.substring(joinCommand.lastIndexOf('.') + 1);
 
         WebUiActions.button(page, "Copy").click();
-        assertThat(page.locator("#messages")).hasText("copied");
+        assertThat(page.locator("#messages")).hasText("Copied to clipboard");
         assertEquals(joinCommand, page.evaluate("() => navigator.clipboard.readText()"));
         assertThat(WebUiActions.row(page, "blue, eu-1")).containsText("0 of 1");
 
         WebUiActions.navigate(page, "Nodes");
         WebUiActions.navigate(page, "Tokens");
         assertThat(WebUiActions.row(page, "blue, eu-1")).isVisible();
-        assertFalse(page.content().contains(secret), "the secret part of the token");
+        assertFalse(page.content().contains(secret), "the page must no longer contain the token's secret");
         assertEquals(0, page.locator(".joinline").count());
 
         fabric.nodes.join("by-line-1", joinCommand.substring(joinCommand.lastIndexOf(' ') + 1));
@@ -147,7 +147,7 @@ class WebUiBrowserTest {
     void revokedTokenShowsStateAndNoActions() {
         Page page = signInAsAdmin();
         WebUiActions.navigate(page, "Tokens");
-        page.getByLabel("Tags, by commas").fill("short-lived");
+        page.getByLabel("Tags (comma-separated)").fill("short-lived");
         WebUiActions.button(page, "Create token").click();
         assertThat(page.locator(".joinline")).isVisible();
         Locator row = WebUiActions.row(page, "short-lived");
@@ -224,8 +224,8 @@ class WebUiBrowserTest {
 
             assertThat(WebUiActions.row(page, "m3").first()).containsText("unreachable");
             assertThat(page.locator(".trouble li.grave"))
-                    .containsText("m3 is a manager that takes no part in decisions");
-            assertThat(page.locator("#alarm")).hasText("1 thing needs a look");
+                    .containsText("m3 is a manager that is not participating in Raft");
+            assertThat(page.locator("#alarm")).hasText("1 issue needs attention");
         }
     }
 
@@ -243,8 +243,8 @@ class WebUiBrowserTest {
             assertThat(page.locator("main table").first()).isVisible();
             List<String> buttons = page.locator("main button").allInnerTexts();
             assertTrue(
-                    List.of("Older", "Newer", "Newest", "May it?", "Test").containsAll(buttons),
-                    view + " has " + buttons);
+                    List.of("Older", "Newer", "Newest", "Check access", "Test").containsAll(buttons),
+                    view + " shows buttons that a viewer may not use: " + buttons);
         }
     }
 
@@ -253,27 +253,27 @@ class WebUiBrowserTest {
         fabric.setPolicy("{'rules':[{'from':['node:web-1'],'to':['node:web-2'],'ports':['tcp/5432']}],"
                 + "'tests':[{'from':'node:web-1','to':'node:web-2','deny':['tcp/22']}]}");
         Page page = signInAsAdmin();
-        WebUiActions.navigate(page, "Access");
+        WebUiActions.navigate(page, "Access policy");
         assertThat(page.locator("main table").first()).containsText("node:web-1node:web-2tcp/5432");
 
         page.getByLabel("From").fill("web-1");
         page.getByLabel("To", new Page.GetByLabelOptions().setExact(true)).fill("web-2");
         page.getByLabel("Port").fill("tcp/5432");
-        WebUiActions.button(page, "May it?").click();
+        WebUiActions.button(page, "Check access").click();
         Locator results = page.locator("main [role=status]");
-        assertThat(results.first()).containsText("Yes: rule 1 opens it");
+        assertThat(results.first()).containsText("Yes: allowed by rule 1");
         page.getByLabel("Port").fill("tcp/22");
-        WebUiActions.button(page, "May it?").click();
-        assertThat(results.first()).containsText("No: no rule opens tcp/22 from web-1 to web-2");
+        WebUiActions.button(page, "Check access").click();
+        assertThat(results.first()).containsText("No: no rule allows tcp/22 from web-1 to web-2");
 
-        Locator draft = page.getByLabel("A policy in JSON");
+        Locator draft = page.getByLabel("Policy (JSON)");
         String activePolicy = draft.inputValue();
         draft.fill(activePolicy.replace("\"tcp/5432\"", "\"tcp/22\""));
         WebUiActions.button(page, "Test").click();
-        assertThat(results.last()).containsText("Refused: ");
+        assertThat(results.last()).containsText("Rejected: ");
         draft.fill("{\"rules\":[]}");
         WebUiActions.button(page, "Test").click();
-        assertThat(results.last()).containsText("It would close something between 1 of ");
+        assertThat(results.last()).containsText("It would remove access for 1 of ");
         draft.fill("rules:");
         WebUiActions.button(page, "Test").click();
         assertThat(page.locator("#messages.wrong")).isVisible();
@@ -287,9 +287,9 @@ class WebUiBrowserTest {
         dot.focus();
         dot.press("Enter");
 
-        assertThat(page.getByRole(AriaRole.HEADING, new Page.GetByRoleOptions().setName("Pairs of web-2")))
+        assertThat(page.getByRole(AriaRole.HEADING, new Page.GetByRoleOptions().setName("Pairs for web-2")))
                 .isVisible();
-        assertThat(page.getByLabel("Pairs of").locator("option:checked")).hasText("web-2");
+        assertThat(page.getByLabel("Show pairs for").locator("option:checked")).hasText("web-2");
         Locator pair = WebUiActions.row(page, "web-2 – web-1");
         assertThat(pair).containsText("direct");
         assertThat(pair).containsText(Pattern.compile("\\d+ s ago"));
@@ -328,14 +328,14 @@ class WebUiBrowserTest {
                                                 number == 999 ? 900 : 30)))));
 
         WebUiActions.navigate(page, "Mesh");
-        assertThat(page.locator(".picture")).containsText("1000 nodes are too many for one picture");
-        page.getByLabel("Pairs of").selectOption("p7");
+        assertThat(page.locator(".picture")).containsText("Too many nodes to display (1000)");
+        page.getByLabel("Show pairs for").selectOption("p7");
 
         Locator rows = page.getByRole(AriaRole.REGION).first().locator("tbody tr");
         assertThat(rows).hasCount(150);
         assertThat(rows.first()).containsText("p7 – p999no session15 min ago");
-        assertThat(rows.nth(1)).containsText("p7 – p8relayed by p1");
-        assertThat(page.locator("caption").first()).containsText("849 more are left out, none of them worse");
+        assertThat(rows.nth(1)).containsText("p7 – p8relayed via p1");
+        assertThat(page.locator("caption").first()).containsText("Least healthy first (849 more not shown)");
         assertFalse(requestedPaths.contains("/v1/mesh/pairs"), requestedPaths.toString());
     }
 

@@ -44,7 +44,7 @@ class WgQuickServerConfigTest {
     @Test
     void errorIncludesLineNumberButNoSecret() {
         assertEquals(
-                "line 6: PresharedKey of this section is missing or cannot be read",
+                "line 6: missing or invalid PresharedKey in this section",
                 assertThrows(
                                 IllegalArgumentException.class,
                                 () -> WgQuickServerConfig.parse(SERVER + "[Peer]\nPresharedKey = secret\n" + PEER))

@@ -36,16 +36,18 @@ class AccessPolicyResourceTest {
                                     null,
                                     null,
                                     null,
-                                    "nft is missing",
+                                    "nft is not installed",
                                     null));
             TestRestClient admin = manager.operatorClient();
-            assertEquals("[]", unfiltered(admin), "there is no policy");
+            assertEquals("[]", unfiltered(admin), "no node should be reported while no policy is set");
             manager.submit(new Command.SetPolicy(new AccessPolicy(
                     null, List.of(new AccessRule(List.of(Selector.ANY), List.of(Selector.INTERNET), null)), null)));
-            assertTrue(unfiltered(admin).contains("nft is missing"), unfiltered(admin));
+            assertTrue(unfiltered(admin).contains("nft is not installed"), unfiltered(admin));
             assertTrue(ManagerMetricsTest.scrape(manager).contains("fabric_nodes_open 1.0"));
             TestResponse explanation = admin.send("GET", "/v1/policy/explain?from=web-1&to=web-1&port=tcp/22");
-            assertTrue(explanation.body().contains("lets in everything: nft is missing"), explanation.body());
+            assertTrue(
+                    explanation.body().contains("does not enforce the policy: nft is not installed"),
+                    explanation.body());
         }
     }
 

@@ -68,11 +68,14 @@ class AuthorizationMatrixTest {
         List<String> missing = new ArrayList<>(openApi.routes());
         missing.removeAll(rows().keySet());
         for (String route : missing) {
-            fail(route + " has no row. If this is who may use it, add to rights.txt:\n"
+            fail(route + " has no row; if these statuses are correct, add to rights.txt:\n"
                     + formatRow(route, callers.call(route))
-                    + "\nand, if it takes a body, a line with one to requests.txt.");
+                    + "\nand, if the route has a body, add a sample to requests.txt");
         }
-        assertEquals(new TreeSet<>(openApi.routes()), new TreeSet<>(rows().keySet()), "rows without a route");
+        assertEquals(
+                new TreeSet<>(openApi.routes()),
+                new TreeSet<>(rows().keySet()),
+                "rights.txt has rows for routes that do not exist");
     }
 
     /**
@@ -82,7 +85,9 @@ class AuthorizationMatrixTest {
     @Test
     void everyWriteRouteDocumentsPrivilegeEscalation() {
         for (String line : TABLE.subList(1, TABLE.size())) {
-            assertTrue(line.startsWith("GET") || line.matches(".*\\| \\S.*"), "what can he become with it? " + line);
+            assertTrue(
+                    line.startsWith("GET") || line.matches(".*\\| \\S.*"),
+                    "row must state which privileges a caller can gain: " + line);
         }
     }
 
@@ -92,7 +97,7 @@ class AuthorizationMatrixTest {
             assertEquals(
                     openApi.operation(route).has("requestBody"),
                     SampleRequests.hasBody(route),
-                    "requests.txt needs a line for a route that takes a body, and for no other: " + route);
+                    "requests.txt must have a line for a route if and only if it has a body: " + route);
         }
     }
 
@@ -119,7 +124,10 @@ class AuthorizationMatrixTest {
             }
             anySucceeded |= result.status() < 300 && responses.has(String.valueOf(result.status()));
         }
-        assertEquals(true, anySucceeded, "nobody of the table is answered as the document says; is the request valid?");
+        assertEquals(
+                true,
+                anySucceeded,
+                "no caller received the documented success status; check that the sample request is valid");
     }
 
     private static String expectedSlug(String route, String kind, int status) {

@@ -221,7 +221,7 @@ class CertificateRenewalTest {
                 TestResponse response =
                         new TestRestClient(manager.port(), tls, null).send(parts[0], parts[1], request(keyPair));
                 assertEquals(401, response.status(), response.body());
-                assertTrue(response.body().contains("not from this cluster's authority"), response.body());
+                assertTrue(response.body().contains("not issued by this cluster's CA"), response.body());
             }
         }
     }
@@ -241,8 +241,8 @@ class CertificateRenewalTest {
                             tomorrow);
             TestResponse response = client(manager, keyPair, notYetValid).send("GET", "/v1/netmap");
             assertEquals(401, response.status());
-            assertTrue(response.body().contains("is valid only from "), response.body());
-            assertEquals("certificate-expired", response.slug(), "agents of before renew at that word");
+            assertTrue(response.body().contains("is not valid until "), response.body());
+            assertEquals("certificate-expired", response.slug(), "older agents renew when they see this problem type");
             TestResponse renewal = client(manager, keyPair, notYetValid).send("POST", path(node), request(keyPair));
             assertEquals(200, renewal.status(), renewal.body());
             X509Certificate renewedCertificate = Certificates.decode(Json.mapper()
@@ -291,6 +291,6 @@ class CertificateRenewalTest {
             assertTrue(!due.isAfter(now.plus(LIFETIME.multipliedBy(2).dividedBy(3))), due.toString());
             dueTimes.add(due);
         }
-        assertTrue(dueTimes.size() > 15, "they do not come back together: " + dueTimes);
+        assertTrue(dueTimes.size() > 15, "renewal times should be spread out: " + dueTimes);
     }
 }

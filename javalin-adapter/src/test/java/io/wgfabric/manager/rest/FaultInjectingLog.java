@@ -81,7 +81,7 @@ public final class FaultInjectingLog implements ReplicatedLog {
     public void halt(Throwable cause) {
         Replica current = replica;
         if (current == null) {
-            throw new IllegalStateException("this log was not started");
+            throw new IllegalStateException("log has not been started");
         }
         current.onHalt(cause);
     }

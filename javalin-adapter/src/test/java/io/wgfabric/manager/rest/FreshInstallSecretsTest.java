@@ -44,7 +44,7 @@ class FreshInstallSecretsTest {
         assertTrue(first.keySet().containsAll(expected), first.keySet().toString());
         Set<String> all = new HashSet<>(first.values());
         all.addAll(second.values());
-        assertEquals(2 * first.size(), all.size(), "no two of them are the same");
+        assertEquals(2 * first.size(), all.size(), "all secrets must be distinct");
     }
 
     /** Returns the secrets of a new installation: every owner-only file, sealed secret and public key. */
@@ -123,7 +123,9 @@ class FreshInstallSecretsTest {
             }
             String backup = manager.operatorClient().send("GET", "/v1/backup").body();
             assertNotEquals(
-                    backup, manager.operatorClient().send("GET", "/v1/backup").body(), "the same state, sealed again");
+                    backup,
+                    manager.operatorClient().send("GET", "/v1/backup").body(),
+                    "two backups of the same state must differ");
         }
         assertEquals(count, nonces.size());
     }

@@ -55,7 +55,7 @@ class Http2FloodTest {
                             client.write(frames.apply(i));
                         }
                     },
-                    "the connection outlives the flood");
+                    "server did not close the connection during the flood");
             await().atMost(TIMEOUT).until(reader::isDone);
         }
         assertEquals(200, manager.anonymousClient().send("GET", "/readyz").status());

@@ -136,7 +136,7 @@ class HttpTransportTest {
             "fabric_watchers",
             "jvm_memory_used_bytes"
         }) {
-            assertTrue(metrics.contains(name), name + " is missing");
+            assertTrue(metrics.contains(name), "metric " + name + " is missing");
         }
     }
 

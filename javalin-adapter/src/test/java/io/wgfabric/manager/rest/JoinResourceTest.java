@@ -168,7 +168,7 @@ class JoinResourceTest {
         assertEquals(
                 RejectionAggregator.MAX_AUDITED_PER_TOKEN,
                 auditEntries("join-node", "token-used-up").size(),
-                "named at once");
+                "the first rejections should be audited individually");
         manager.context.refusals().flush(manager.context.fabric(), "test");
         await().untilAsserted(() -> assertEquals(
                 List.of("refused " + excess + " times: token-used-up"),
@@ -177,13 +177,13 @@ class JoinResourceTest {
                         .filter(detail -> detail.endsWith("token-used-up"))
                         .toList()));
         TestResponse retry = join(winner);
-        assertEquals(200, retry.status(), "a repeat is no use");
+        assertEquals(200, retry.status(), "retrying the successful join should succeed");
         assertEquals(admitted.json().path("node"), retry.json().path("node"));
         assertEquals(
                 200,
                 join(request(manager.issueToken(Role.PEER, 1).text(), Role.PEER))
                         .status(),
-                "nor is another's");
+                "joining with another token should succeed");
     }
 
     private List<AuditEntry> auditEntries(String action, String outcome) {
@@ -301,7 +301,7 @@ class JoinResourceTest {
 
         assertEquals(400, response.status());
         String detail = response.json().path("detail").asString();
-        assertTrue(detail.startsWith("field 'keys.main': a public key is written in 44"), detail);
+        assertTrue(detail.startsWith("field 'keys.main': invalid public key: expected 44"), detail);
     }
 
     @Test

@@ -64,12 +64,12 @@ class MalformedHttpTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvSource({
-        "'a word that is no method', 'NONSENSE\r\n\r\n', 400, invalid",
-        "'no host', 'GET /healthz HTTP/1.1\r\n\r\n', 400, invalid",
-        "'a path that leads out', 'GET /%2e%2e/%00 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n', 400, invalid",
-        "'no such path', 'GET /x HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n', 404, not-found",
-        "'no such method', 'PUT /healthz HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n', 405, method-not-allowed",
-        "'a long body', 'POST /v1/join HTTP/1.1\r\nHost: a\r\nContent-Length: 999999\r\n\r\n', 413, too-large",
+        "'invalid request line', 'NONSENSE\r\n\r\n', 400, invalid",
+        "'missing Host header', 'GET /healthz HTTP/1.1\r\n\r\n', 400, invalid",
+        "'path traversal', 'GET /%2e%2e/%00 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n', 400, invalid",
+        "'unknown path', 'GET /x HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n', 404, not-found",
+        "'wrong method', 'PUT /healthz HTTP/1.1\r\nHost: a\r\nConnection:" + " close\r\n\r\n', 405, method-not-allowed",
+        "'oversized body', 'POST /v1/join HTTP/1.1\r\nHost: a\r\nContent-Length:" + " 999999\r\n\r\n', 413, too-large",
     })
     void rejectsMalformedRequestWithProblem(String description, String request, int status, String slug)
             throws Exception {
@@ -104,7 +104,7 @@ class MalformedHttpTest {
                 assertProblem(400, Reason.INVALID.slug(), response);
             }
         }
-        assertEquals("0.0", manager.internalErrorCount(), "nothing failed within");
+        assertEquals("0.0", manager.internalErrorCount(), "expected no internal errors");
     }
 
     /** Opens more connections than the server has threads; each sends a partial body and then stalls. */

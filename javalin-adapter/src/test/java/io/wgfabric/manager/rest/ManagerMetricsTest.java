@@ -46,7 +46,9 @@ class ManagerMetricsTest {
             Set<String> exported = metricNames(scrape(manager));
             Set<String> alerts = metricNames(Files.readString(DEPLOY.resolve("prometheus/alerts.yaml")));
             assertTrue(alerts.size() > 10, alerts.toString());
-            assertTrue(exported.containsAll(alerts), () -> "not told: " + difference(alerts, exported));
+            assertTrue(
+                    exported.containsAll(alerts),
+                    () -> "alerts use metrics that are not exported: " + difference(alerts, exported));
             Set<String> dashboardMetrics = new TreeSet<>();
             JsonNode dashboard = Json.mapper().readTree(Files.readAllBytes(DEPLOY.resolve("grafana/fabric.json")));
             for (JsonNode panel : dashboard.path("panels")) {
@@ -57,7 +59,7 @@ class ManagerMetricsTest {
             assertTrue(dashboardMetrics.size() > 15, dashboardMetrics.toString());
             assertTrue(
                     exported.containsAll(dashboardMetrics),
-                    () -> "not told: " + difference(dashboardMetrics, exported));
+                    () -> "dashboard uses metrics that are not exported: " + difference(dashboardMetrics, exported));
         }
     }
 
@@ -98,10 +100,11 @@ class ManagerMetricsTest {
                 .results()
                 .map(match -> match.group(1))
                 .collect(Collectors.toSet());
-        assertEquals(rules.size(), RUNBOOK_LINK.matcher(alerts).results().count(), "each has a link");
-        assertTrue(headings.containsAll(links), () -> "no such heading: " + difference(links, headings));
+        assertEquals(
+                rules.size(), RUNBOOK_LINK.matcher(alerts).results().count(), "every alert must have a runbook link");
+        assertTrue(headings.containsAll(links), () -> "runbook headings not found: " + difference(links, headings));
         for (String rule : rules) {
-            assertTrue(alertTests.contains("- name: '" + rule + "'"), rule + " is in alerts.test.yaml");
+            assertTrue(alertTests.contains("- name: '" + rule + "'"), rule + " has no test in alerts.test.yaml");
         }
     }
 

@@ -48,13 +48,15 @@ class MisplacedSecretTest {
                     }
                 }
             }
-            assertEquals(Set.of(), echoed, "if it is meant to be read by others, it is free text");
-            assertTrue(positions > 40, "all routes were asked, not " + positions);
+            assertEquals(
+                    Set.of(), echoed, "secret was echoed; if the field is meant to be displayed, add it to FREE_TEXT");
+            assertTrue(positions > 40, "expected more than 40 request positions to be tested, got " + positions);
             manager.context.refusals().flush(manager.context.fabric(), "test");
             assertEquals(Set.of(), canaries.scan(admin.send("GET", "/metrics").body()));
             byte[] state = StateCodec.encode(
                     manager.context.fabric().freshState().toCompletableFuture().join());
-            assertEquals(Set.of(), canaries.scan(state), "the audit chain is in it");
+            assertEquals(
+                    Set.of(), canaries.scan(state), "secret must not appear in the state, including the audit log");
             assertEquals(Set.of(), canaries.scan(log.text()));
         }
     }

@@ -171,7 +171,9 @@ class NodeLifecycleTest {
 
             String payload = first.path("netmap").asString().split("\\.", -1)[1];
             String base = new String(Base64.getUrlDecoder().decode(payload), StandardCharsets.UTF_8);
-            assertTrue((base + first.path("deltas")).contains(node.id().text()), "it is in one of them");
+            assertTrue(
+                    (base + first.path("deltas")).contains(node.id().text()),
+                    "the base netmap or a delta should contain the node");
         }
     }
 

@@ -84,7 +84,7 @@ class NodePairResourceTest {
         }
         assertEquals(2, reportedPairs(left.id()).size());
         assertEquals(true, reportedPairs(left.id()).contains(right.id() + " 15"));
-        assertEquals(List.of(), reportedPairs(right.id()), "the other end has said nothing");
+        assertEquals(List.of(), reportedPairs(right.id()), "the other node has reported no pairs");
     }
 
     @Test

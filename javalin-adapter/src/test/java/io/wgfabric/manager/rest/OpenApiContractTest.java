@@ -51,8 +51,8 @@ class OpenApiContractTest {
             JsonNode operation = openApi.operation(route);
             assertFalse(
                     operation.path("summary").asString().isEmpty(),
-                    route + ": say in the table of Routes what it does, takes and gives");
-            assertTrue(ids.add(operation.path("operationId").asString()), route + ": its operation id is taken");
+                    route + ": add a summary and the request and response types in RouteTable");
+            assertTrue(ids.add(operation.path("operationId").asString()), route + ": duplicate operation ID");
             assertFalse(operation.path(OpenApiGenerator.ALLOWED_CALLERS_FIELD).isEmpty(), route);
         }
     }
@@ -122,7 +122,7 @@ class OpenApiContractTest {
             }
             assertEquals(allItems.valueStream().toList(), pagedItems, route);
         }
-        assertTrue(lists >= 2, "nodes and tokens at least");
+        assertTrue(lists >= 2, "expected at least the node and token lists to be paginated");
     }
 
     @Test
@@ -151,7 +151,7 @@ class OpenApiContractTest {
             TestResponse other = send(caller.client(), route, otherPath, SampleRequests.body(route, manager), key);
             assertEquals("request-id-reused", other.slug(), route + ": " + other.body());
         }
-        assertTrue(idempotentRoutes >= 8, "the changes that there are");
+        assertTrue(idempotentRoutes >= 8, "expected at least 8 routes that accept an Idempotency-Key");
     }
 
     /** A 405 response must list the allowed methods (RFC 9110 section 15.5.6). */

@@ -70,7 +70,7 @@ final class OpenApiValidator {
         JsonNode content = responseSpec.path("content");
         if (content.isMissingNode()) {
             if (!response.body().isEmpty()) {
-                violations.add("no body is documented, but there is one");
+                violations.add("response has a body, but none is documented");
             }
             return violations;
         }
@@ -98,14 +98,14 @@ final class OpenApiValidator {
             default -> false;
         };
         if (!typeMatches) {
-            violations.add(location + " is " + value.getNodeType() + ", not " + schema);
+            violations.add(location + " has type " + value.getNodeType() + ", expected " + schema);
             return;
         }
         if (schema.has("enum")
                 && schema.path("enum")
                         .valueStream()
                         .noneMatch(allowed -> allowed.asString().equals(value.asString()))) {
-            violations.add(location + " is " + value + ", none of " + schema.path("enum"));
+            violations.add(location + " is " + value + ", expected one of " + schema.path("enum"));
         }
         value.valueStream()
                 .filter(item -> value.isArray())

@@ -298,15 +298,15 @@ class OperatorApiTest {
                 .json()
                 .path("id")
                 .asString();
-        manager.log.loseQuorum("no majority of the managers answers (2 of 3 unreachable: m-b, m-c)");
+        manager.log.loseQuorum("no quorum (2 of 3 managers unreachable: m-b, m-c)");
         TestResponse rejected = manager.operatorClient().send("POST", "/v1/tokens", Map.of("role", "peer"));
 
         assertEquals(503, rejected.status());
         assertEquals("no-majority", rejected.slug());
         assertEquals("1", rejected.retryAfter());
         assertEquals(
-                "no majority of the managers answers (2 of 3 unreachable: m-b, m-c); if they are lost for good: fabric"
-                        + " server recover",
+                "no quorum (2 of 3 managers unreachable: m-b, m-c); if the unreachable"
+                        + " managers are permanently lost, run: fabric server recover",
                 rejected.json().path("detail").asString());
         for (String path : List.of(
                 "/v1/nodes", "/v1/nodes/" + peer, "/v1/tokens", "/v1/tokens/" + token, "/v1/status", "/v1/audit")) {

@@ -57,7 +57,7 @@ class PresharedKeyApiTest {
         PresharedKeyResponse body = Json.mapper().readValue(response.body(), PresharedKeyResponse.class);
         body.keys().forEach(entry -> {
             assertEquals(32, entry.key().length());
-            assertFalse(body.toString().contains(entry.key().hex()), "not in words");
+            assertFalse(body.toString().contains(entry.key().hex()), "toString must not reveal the key");
         });
         return body.keys().stream().map(PresharedKeyResponse.IssuedKey::key).toList();
     }

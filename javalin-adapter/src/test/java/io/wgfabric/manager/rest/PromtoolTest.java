@@ -59,7 +59,7 @@ class PromtoolTest {
     @Test
     void managerMetricsPassLint() throws Exception {
         Path metricsFile =
-                Files.createDirectories(Path.of("target", "promtool")).resolve("told.txt");
+                Files.createDirectories(Path.of("target", "promtool")).resolve("manager-metrics.txt");
         try (TestManager manager = TestManager.start()) {
             Files.writeString(metricsFile, ManagerMetricsTest.scrape(manager), StandardCharsets.UTF_8);
         }
@@ -110,7 +110,7 @@ class PromtoolTest {
                                 && Files.readString(metricsFile).contains("fabric_agent_heard"));
                 promtool(metricsFile, "check", "metrics");
             }
-            assertFalse(Files.exists(metricsFile), "what an agent said is over when it ends");
+            assertFalse(Files.exists(metricsFile), "agent should delete its metrics file when it stops");
         }
     }
 

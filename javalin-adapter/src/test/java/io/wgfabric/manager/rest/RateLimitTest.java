@@ -90,8 +90,8 @@ class RateLimitTest {
             }
 
             assertEquals("rate-limited", response.slug(), response.body());
-            assertTrue(response.body().contains("changes too often"), response.body());
-            assertTrue(port > NodeResource.UPDATE_BURST, "refused already at " + port);
+            assertTrue(response.body().contains("is updated too often"), response.body());
+            assertTrue(port > NodeResource.UPDATE_BURST, "throttled too early, at update " + port);
             assertEquals(200, client.send("PUT", path, endpointsBody(port - 1)).status());
         }
     }

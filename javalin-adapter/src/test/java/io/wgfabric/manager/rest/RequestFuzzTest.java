@@ -65,12 +65,12 @@ class RequestFuzzTest {
                 fuzz(manager, seed, Math.min(end, seed + REQUESTS_PER_MANAGER));
             }
         }
-        System.out.println("damaged requests by status of the answer: " + statuses);
+        System.out.println("Fuzzed requests by response status: " + statuses);
         int rejected = statuses.entrySet().stream()
                 .filter(status -> status.getKey() >= 400)
                 .mapToInt(Map.Entry::getValue)
                 .sum();
-        assertTrue(replaySeed != null || rejected > REQUESTS / 2, "only " + rejected + " were refused");
+        assertTrue(replaySeed != null || rejected > REQUESTS / 2, "only " + rejected + " requests were rejected");
     }
 
     private void fuzz(TestManager manager, int first, int end) throws Exception {

@@ -215,7 +215,9 @@ class SlowClientsTest {
                     client.client().close();
                 }
             }
-            assertTrue(String.valueOf(watch.readLine()).contains("ping"), "what came meanwhile");
+            assertTrue(
+                    String.valueOf(watch.readLine()).contains("ping"),
+                    "watch stream should have received pings in the meantime");
             manager.join("later");
             await().atMost(TIMEOUT).until(() -> watch.readLine().contains("\"delta\""));
         }

@@ -90,7 +90,7 @@ final class TestRestClient {
     InputStream openStream(String path) throws IOException, InterruptedException {
         HttpResponse<InputStream> response = http.send(request(path).build(), BodyHandlers.ofInputStream());
         if (response.statusCode() != 200) {
-            throw new IOException("status " + response.statusCode());
+            throw new IOException("unexpected HTTP status " + response.statusCode());
         }
         return response.body();
     }

@@ -47,7 +47,7 @@ class TlsScanTest {
         for (int attempt = 1; attempt < MAX_SCANS && findings.stream().anyMatch(Finding::isConnectFailure); attempt++) {
             findings = scan();
         }
-        assertTrue(findings.size() > 100, "a whole report, not " + findings);
+        assertTrue(findings.size() > 100, "expected a complete report, got " + findings);
         for (String protocol : List.of("SSLv2", "SSLv3", "TLS1", "TLS1_1", "TLS1_2")) {
             assertFound(findings, protocol, "not offered");
         }
@@ -61,7 +61,9 @@ class TlsScanTest {
             }
         }
         assertEquals(
-                acceptedFindings(), significant.keySet(), "explained in docs/SECURITY.md, and found: " + significant);
+                acceptedFindings(),
+                significant.keySet(),
+                "findings must match those documented in docs/SECURITY.md; found: " + significant);
     }
 
     private static List<Finding> scan() throws Exception {
@@ -84,7 +86,7 @@ class TlsScanTest {
     private static void assertFound(List<Finding> findings, String id, String prefix) {
         assertTrue(
                 findings.stream().anyMatch(f -> f.id().equals(id) && f.finding().startsWith(prefix)),
-                id + " is not '" + prefix + "'");
+                "expected finding " + id + " to start with '" + prefix + "'");
     }
 
     private static Set<String> acceptedFindings() throws IOException {
@@ -111,11 +113,11 @@ class TlsScanTest {
                     .redirectOutput(directory.resolve("out.txt").toFile())
                     .start();
         } catch (IOException e) {
-            throw new AssertionError("this check needs 'testssl', of Debian's package testssl.sh", e);
+            throw new AssertionError("cannot run 'testssl'; install the Debian package testssl.sh", e);
         }
         boolean exited = process.waitFor(240, TimeUnit.SECONDS);
         process.descendants().forEach(ProcessHandle::destroyForcibly);
         process.destroyForcibly();
-        assertTrue(exited, "testssl ends in time; see " + directory.resolve("out.txt"));
+        assertTrue(exited, "testssl timed out; see " + directory.resolve("out.txt"));
     }
 }

@@ -215,7 +215,7 @@ class WatchResourceTest {
                 netmap = watch.nextNetmap();
             }
 
-            assertTrue(watch.deltas > 0, "told by deltas");
+            assertTrue(watch.deltas > 0, "updates should arrive as deltas");
             assertTrue(netmap.contentEquals(
                     Netmap.of(manager.context.fabric().view()).orElseThrow()));
         }
@@ -315,7 +315,9 @@ class WatchResourceTest {
                                 .mainPort());
             }
             assertEquals(1, manager.context.keyring().signer().signatureCount() - before);
-            assertTrue(watches.get(0).bytes - bytes <= 700, (watches.get(0).bytes - bytes) + " bytes for a change");
+            assertTrue(
+                    watches.get(0).bytes - bytes <= 700,
+                    "update is too large: " + (watches.get(0).bytes - bytes) + " bytes");
         } finally {
             for (WatchReader watch : watches) {
                 watch.close();
@@ -369,7 +371,7 @@ class WatchResourceTest {
                 .json()
                 .path("rest")
                 .asBoolean();
-        assertFalse(requestIdle.call(), "it has no stream");
+        assertFalse(requestIdle.call(), "a node without a watch stream must not go idle");
         try (WatchReader watch = new WatchReader(client)) {
             watch.nextNetmap();
             await().until(requestIdle);
@@ -379,9 +381,10 @@ class WatchResourceTest {
                     .until(() -> manager.context.presence().status(peer.id()) == PresenceTracker.Status.ONLINE);
 
             manager.submit(new InternalCommand.OfferRoutes(peer.id(), List.of(Prefix.parse("192.168.7.0/24"))));
-            assertFalse(requestIdle.call(), "a router may get a duty");
+            assertFalse(requestIdle.call(), "a subnet router must not go idle");
             assertFalse(
-                    client.send("POST", "/v1/heartbeat", heartbeat).json().has("rest"), "older agents do not know it");
+                    client.send("POST", "/v1/heartbeat", heartbeat).json().has("rest"),
+                    "field 'rest' must be omitted for older agents");
         }
     }
 

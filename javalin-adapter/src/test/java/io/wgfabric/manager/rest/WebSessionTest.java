@@ -208,7 +208,7 @@ class WebSessionTest {
         assertEquals("provider-failed", slug(send("GET", "/v1/sign-in?begin=browser", "", SAME_ORIGIN_HEADERS)));
         HttpResponse<String> unsolicited =
                 send("POST", "/v1/sign-in", "{\"code\":\"c\",\"state\":\"s\"}", SAME_ORIGIN_HEADERS);
-        assertTrue(unsolicited.body().contains("not begun in this browser"), unsolicited.body());
+        assertTrue(unsolicited.body().contains("not started in this browser"), unsolicited.body());
         assertEquals(200, readStatus(cookie(signIn(manager.operator))));
     }
 
@@ -300,7 +300,7 @@ class WebSessionTest {
                 writeRoutes++;
             }
         }
-        assertTrue(writeRoutes > 15, "the changes that operators may make");
+        assertTrue(writeRoutes > 15, "expected more than 15 write routes for operators");
     }
 
     @Test

@@ -106,7 +106,9 @@ class WebUiAssetsTest {
         for (String name : WebUiAssets.FILE_NAMES) {
             for (MatchResult match :
                     REFERENCE.matcher(get(path(name)).body()).results().toList()) {
-                assertTrue(WebUiAssets.FILE_NAMES.contains(match.group(2)), name + " refers to " + match.group());
+                assertTrue(
+                        WebUiAssets.FILE_NAMES.contains(match.group(2)),
+                        name + " references an unknown asset: " + match.group());
             }
         }
     }

@@ -118,7 +118,7 @@ class AgentAdmissionTest {
         assertNull(response.netmap());
         CountingBackend backend = new CountingBackend();
         try (Agent agent = Agent.start(store("web-1"), List.of(), backend)) {
-            await("the agent says that it is there")
+            await("the pending agent sends a heartbeat")
                     .atMost(TIMEOUT)
                     .until(() -> operator.call("GET", "/v1/nodes/web-1", null, JsonNode.class)
                             .path("lastSeen")
@@ -142,7 +142,7 @@ class AgentAdmissionTest {
         CountingBackend backend = new CountingBackend();
         try (Agent agent = Agent.start(store("web-1"), List.of(), backend)) {
             await().atMost(TIMEOUT).until(() -> status("web-1").equals("online"));
-            operator.call("POST", "/v1/nodes/web-1/quarantine", Map.of("reason", "odd traffic"), Void.class);
+            operator.call("POST", "/v1/nodes/web-1/quarantine", Map.of("reason", "suspicious traffic"), Void.class);
             await().atMost(TIMEOUT).until(() -> backend.tearDowns.get() > 0);
             int changesBefore = backend.changes.get();
 
@@ -169,8 +169,9 @@ class AgentAdmissionTest {
 
             await().atMost(TIMEOUT)
                     .until(() -> new String(log.text(), StandardCharsets.UTF_8)
-                            .contains("the managers have this machine forward to [192.0.2.0/24], and it offers []"));
-            assertFalse(Files.exists(root.resolve("web-1").resolve("forwarding.json")), "it has switched something on");
+                            .contains("forwarding to [192.0.2.0/24], but this host advertises only []"));
+            assertFalse(
+                    Files.exists(root.resolve("web-1").resolve("forwarding.json")), "forwarding should not be enabled");
         }
     }
 }

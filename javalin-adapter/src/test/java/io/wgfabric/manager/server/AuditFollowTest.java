@@ -198,7 +198,7 @@ class AuditFollowTest {
     void interruptedExportResumesFromCursor() throws Exception {
         FabricServer server = cluster.init("m1");
         String context = DataDirectory.operatorFile(cluster.dataDirectory("m1")).toString();
-        Path cursorFile = root.resolve("place");
+        Path cursorFile = root.resolve("cursor");
         String[] export = {"audit", "--follow", "-o", "json", "--place", cursorFile.toString(), "--context", context};
         List<Long> numbers = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
@@ -251,8 +251,8 @@ class AuditFollowTest {
     private static void assertVerified(long first, RunningCommand command) {
         assertEquals(0, command.exit.join(), command.err.toString());
         String out = command.out.toString();
-        assertTrue(out.startsWith("Entries " + first + " to "), out);
-        assertTrue(out.contains("Those before " + first + " are not among them"), out);
+        assertTrue(out.startsWith("Verified entries " + first + " to "), out);
+        assertTrue(out.contains("Entries before " + first + " are not included"), out);
     }
 
     private static void submit(FabricServer server, Command command) {

@@ -83,12 +83,7 @@ class BackupRestorerTest {
 
     private Revision restore(String name, ServerSettings settings) throws IOException {
         return verifyBackup()
-                .execute(
-                        cluster.dataDirectory(name),
-                        settings,
-                        "root",
-                        "the house burnt down",
-                        TestCluster.environment());
+                .execute(cluster.dataDirectory(name), settings, "root", "data center fire", TestCluster.environment());
     }
 
     private FabricState backupState() throws IOException {
@@ -128,13 +123,13 @@ class BackupRestorerTest {
         assertRestoredFrom(state, view(restored));
         assertTrue(
                 epochStart.isBefore(lastOldNetmap.revision()),
-                "the revisions of the new epoch begin below the old ones");
+                "the new epoch should start below the last revision of the old epoch");
         Netmap latest = peer.acceptNetmap(peer.awaitNetmap());
         assertEquals(2, latest.epoch());
         assertEquals(List.of("127.0.0.1:" + oldSettings.port()), latest.managerApis());
         assertThrows(CryptoException.class, () -> peer.restarted().acceptNetmap(oldEpochNetmap));
         ControlException error = assertThrows(ControlException.class, postBackupPeer::awaitNetmap);
-        assertEquals("node-removed", error.slug(), "it joined after the backup was made");
+        assertEquals("node-removed", error.slug(), "a node that joined after the backup should be treated as removed");
         assertEquals(2, error.asOf().epoch());
         FabricServer newManager = cluster.join("m4", TestCluster.issueToken(restored, Role.MGMT, 1));
         assertEquals(2, newManager.fabric().log().status().voters().size());
@@ -159,7 +154,7 @@ class BackupRestorerTest {
                 added.stream().map(AuditEntry::action).toList());
         assertTrue(AuditChain.verify(backup.audit().lastHash(), added.get(0)));
         assertTrue(AuditChain.verify(added.get(0).hash(), added.get(1)));
-        assertTrue(added.get(0).detail().endsWith("the house burnt down"));
+        assertTrue(added.get(0).detail().endsWith("data center fire"));
         assertEquals(1, restoredView.nodes().stream().filter(Node::isManager).count());
     }
 
@@ -177,7 +172,8 @@ class BackupRestorerTest {
         Netmap netmap = peer.acceptNetmap(peer.awaitNetmap("127.0.0.1:" + newSettings.port()));
 
         assertEquals(2, netmap.epoch());
-        assertEquals(2, peer.acceptNetmap(peer.awaitNetmap()).epoch(), "from then on it knows");
+        assertEquals(
+                2, peer.acceptNetmap(peer.awaitNetmap()).epoch(), "the peer should remember the new manager address");
     }
 
     @Test
@@ -188,7 +184,7 @@ class BackupRestorerTest {
         restore("new", TestCluster.settings("m1"));
         Files.delete(cluster.dataDirectory("new").resolve("settings.json"));
         assertTrue(singleLineMessage(assertThrows(IOException.class, () -> cluster.run("new")))
-                .contains("no manager has its data"));
+                .contains("no manager data found"));
 
         restore("new", TestCluster.settings("m1"));
 
@@ -201,7 +197,7 @@ class BackupRestorerTest {
         backup("m1");
         first.close();
         ServerEnvironment broken = TestCluster.environment(config -> {
-            throw new IllegalStateException("no log today");
+            throw new IllegalStateException("simulated log failure");
         });
 
         assertThrows(
@@ -226,28 +222,28 @@ class BackupRestorerTest {
                         BackupException.class,
                         () -> BackupRestorer.verify(
                                 file, cluster.dataDirectory("other").resolve("sealing.key"), PassphraseProvider.NONE)))
-                .contains("not the sealing key of the backup"));
+                .contains("wrong sealing key"));
         assertTrue(singleLineMessage(assertThrows(
                         BackupException.class, () -> BackupRestorer.verify(key, key, PassphraseProvider.NONE)))
-                .contains("no backup"));
+                .contains("not a fabric backup file"));
         assertTrue(singleLineMessage(assertThrows(
                         IOException.class, () -> BackupRestorer.verify(file, file, PassphraseProvider.NONE)))
                 .contains("chmod 600"));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         assertTrue(singleLineMessage(assertThrows(
                         IOException.class, () -> BackupRestorer.verify(file, file, PassphraseProvider.NONE)))
-                .contains("no sealing key"));
+                .contains("not a valid sealing key file"));
         assertTrue(singleLineMessage(assertThrows(
                         IOException.class,
                         () -> BackupRestorer.verify(root.resolve("nothing"), key, PassphraseProvider.NONE)))
-                .contains("no file"));
+                .contains("file not found"));
         assertTrue(singleLineMessage(
                         assertThrows(IOException.class, () -> restore("other", TestCluster.settings("m1"))))
                 .contains("in use"));
         other.close();
         assertTrue(singleLineMessage(
                         assertThrows(IOException.class, () -> restore("other", TestCluster.settings("m1"))))
-                .contains("holds a manager already"));
+                .contains("already contains a manager"));
         assertEquals(1, view(first).stateVersion().epoch());
     }
 

@@ -62,7 +62,7 @@ public final class CapturedLog extends Handler implements AutoCloseable {
         }
         line.append('\n');
         if (text.size() > MAX_BYTES) {
-            throw new IllegalStateException("more is logged than can be looked at");
+            throw new IllegalStateException("captured log output exceeds the size limit");
         }
         text.writeBytes(line.toString().getBytes(StandardCharsets.UTF_8));
     }

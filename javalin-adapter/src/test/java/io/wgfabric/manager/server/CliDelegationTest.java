@@ -111,7 +111,8 @@ class CliDelegationTest {
 
         assertTrue(
                 delegated.classes().size() < MAX_LOADED_CLASSES,
-                delegated.classes().size() + " classes");
+                "the delegated command loaded too many classes: "
+                        + delegated.classes().size());
         assertTrue(local.ranLocally());
         assertEquals(local.out(), delegated.out());
         assertTrue(delegated.out().contains("m1"), delegated.out());
@@ -123,7 +124,7 @@ class CliDelegationTest {
         CliResult result = runDelegated("", "node", "show", "nobody");
 
         assertEquals(
-                List.of(1, "", "fabric: no node has this id or name; see 'fabric node list'\n"),
+                List.of(1, "", "fabric: node not found; see 'fabric node list'\n"),
                 List.of(result.exit(), result.out(), result.err()));
     }
 
@@ -132,7 +133,7 @@ class CliDelegationTest {
         CliResult result = runDelegated("n\n", "node", "remove", "m1");
 
         assertEquals(1, result.exit());
-        assertTrue(result.err().endsWith("[y/N] fabric: nothing was changed\n"), result.err());
+        assertTrue(result.err().endsWith("[y/N] fabric: aborted; nothing was changed\n"), result.err());
     }
 
     @Test

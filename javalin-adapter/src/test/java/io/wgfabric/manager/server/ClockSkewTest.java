@@ -95,7 +95,9 @@ class ClockSkewTest {
 
     private static void assertUnaffected(FabricView view, NodeId quarantined, @Nullable Instant quarantineEnd) {
         Duration timeError = Duration.between(Instant.now(), view.time()).abs();
-        assertTrue(timeError.compareTo(Duration.ofSeconds(30)) < 0, "the cluster's time is " + view.time());
+        assertTrue(
+                timeError.compareTo(Duration.ofSeconds(30)) < 0,
+                "cluster time should be close to real time, but is " + view.time());
         Node node = view.node(quarantined).orElseThrow();
         assertTrue(node.isQuarantined());
         assertEquals(quarantineEnd, node.status().until());
@@ -142,7 +144,10 @@ class ClockSkewTest {
                 Command command = new InternalCommand.UpdateNode(
                         peer, first.fabric().view().node(peer).orElseThrow().endpoints(), null);
                 Outcome outcome = submit(third, "jumped" + skew, command);
-                assertEquals(outcome, submit(second, "jumped" + skew, command), "a repeat gets the first answer");
+                assertEquals(
+                        outcome,
+                        submit(second, "jumped" + skew, command),
+                        "a retry should return the original outcome");
                 for (FabricServer server : List.of(first, second, third)) {
                     assertUnaffected(
                             server.fabric().freshView().toCompletableFuture().join(), peer, quarantineEnd);
@@ -150,7 +155,7 @@ class ClockSkewTest {
                 Duration measuredSkew = third.fabric().clock().skew().orElseThrow();
                 assertTrue(
                         measuredSkew.minus(skew).abs().compareTo(Duration.ofSeconds(5)) < 0,
-                        "it knows: " + measuredSkew);
+                        "the manager should detect its clock skew, but measured " + measuredSkew);
                 assertTrue(first.fabric().clock().skew().orElseThrow().abs().compareTo(Duration.ofSeconds(5)) < 0);
             }
             clock.offset = Duration.ZERO;
@@ -161,7 +166,7 @@ class ClockSkewTest {
             cluster.run("m3", environment(clock)).close();
             assertTrue(
                     notBefore(nodeDirectory).isBefore(Instant.now()),
-                    "it renews nothing by a clock that it has not compared");
+                    "the manager should not renew its certificate based on an unconfirmed clock");
             assertUnaffected(first.fabric().view(), peer, quarantineEnd);
 
             clock.offset = FIFTY_YEARS;
@@ -181,7 +186,9 @@ class ClockSkewTest {
 
             clock.offset = Duration.ZERO;
             restart.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-            assertTrue(notBefore(nodeDirectory).isBefore(Instant.now()), "it issued itself another one");
+            assertTrue(
+                    notBefore(nodeDirectory).isBefore(Instant.now()),
+                    "the manager should reissue its certificate once its clock is corrected");
         }
     }
 
@@ -214,7 +221,9 @@ class ClockSkewTest {
 
             localClock.offset = Duration.ofDays(4);
             renewer.renewIfNeeded(manager.fabric().view(), keyring);
-            assertTrue(notBefore(store.directory()).isAfter(Instant.now()), "one that is over admits nobody");
+            assertTrue(
+                    notBefore(store.directory()).isAfter(Instant.now()),
+                    "an expired certificate should be renewed even with an unconfirmed clock");
         }
     }
 

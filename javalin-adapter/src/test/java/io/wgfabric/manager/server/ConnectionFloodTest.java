@@ -82,13 +82,12 @@ class ConnectionFloodTest {
             assertEquals(
                     FLOOD_CONNECTIONS,
                     floodResults.stream().filter(ConnectionFloodTest::succeeded).count(),
-                    "each was served");
+                    "every flooding client should receive a response");
             Collections.sort(latenciesMillis);
-            System.out.println(
-                    "figure: beside " + FLOOD_CONNECTIONS + " connections of strangers " + latenciesMillis.size()
-                            + " requests of an operator were answered, median "
-                            + latenciesMillis.get(latenciesMillis.size() / 2) + " ms, worst "
-                            + latenciesMillis.get(latenciesMillis.size() - 1) + " ms");
+            System.out.println("figure: served " + latenciesMillis.size() + " operator requests during a flood of "
+                    + FLOOD_CONNECTIONS + " unauthenticated connections, median "
+                    + latenciesMillis.get(latenciesMillis.size() / 2) + " ms, max "
+                    + latenciesMillis.get(latenciesMillis.size() - 1) + " ms");
             assertTrue(latenciesMillis.size() > 1);
         } finally {
             executor.shutdownNow();

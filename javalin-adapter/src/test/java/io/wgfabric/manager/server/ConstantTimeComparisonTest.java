@@ -29,20 +29,20 @@ class ConstantTimeComparisonTest {
             Pattern.compile("Arrays\\.(equals|compare|mismatch|deepEquals)\\(");
 
     private static final Pattern SECRET_EQUALS = Pattern.compile(
-            "(?i)(secret|passphrase|credential|private|sealingKey|opened)\\w*(\\(\\))?"
+            "(?i)(secret|passphrase|credential|private|sealingKey|plaintext)\\w*(\\(\\))?"
                     + "(\\.(toArray|hex|text|getEncoded|reveal)\\(\\))?\\.(equals|contentEquals|compareTo|equalsIgnoreCase)\\(");
 
     private static final Map<String, String> ALLOWED_FILES = Map.of(
             "Address.java", "addresses are public",
-            "Backup.java", "the magic number of a file",
-            "Bytes.java", "never a secret in clear",
-            "FabricTrust.java", "certificates are public",
+            "Backup.java", "file magic number",
+            "Bytes.java", "never holds a plaintext secret",
+            "ClusterTrustManager.java", "certificates are public",
             "NodeStore.java", "certificates are public",
             "PublicKey.java", "public keys",
-            "Schemas.java", "the parameters of a method",
-            "SecretBytes.java", "the last bytes of an answer, which are its end mark",
-            "Signatures.java", "what all public keys of one kind begin with",
-            "UapiText.java", "the name of a field, not its value");
+            "JsonSchemaGenerator.java", "method parameters",
+            "SecretBuffer.java", "terminator bytes of a response",
+            "Signatures.java", "common prefix of encoded public keys",
+            "UapiCodec.java", "field names, not values");
 
     private static Map<Path, String> sources() throws IOException {
         Map<Path, String> sources = new TreeMap<>();
@@ -55,7 +55,7 @@ class ConstantTimeComparisonTest {
                 }
             }
         }
-        assertTrue(sources.size() > 150, "all sources are searched, not " + sources.size());
+        assertTrue(sources.size() > 150, "expected to scan all source files, but found only " + sources.size());
         return sources;
     }
 
@@ -72,9 +72,12 @@ class ConstantTimeComparisonTest {
     @Test
     void earlyExitComparisonsUseOnlyPublicData() throws IOException {
         Set<String> unlisted = new TreeSet<>(filesMatching(EARLY_EXIT_COMPARISON));
-        assertTrue(unlisted.contains("PublicKey.java"), "the search finds what there is");
+        assertTrue(unlisted.contains("PublicKey.java"), "the scan should find the known comparison in PublicKey.java");
         unlisted.removeAll(ALLOWED_FILES.keySet());
-        assertEquals(Set.of(), unlisted, "is it of secrets? If not, say above of what");
+        assertEquals(
+                Set.of(),
+                unlisted,
+                "unlisted early-exit comparisons; if they involve no secrets, add them to ALLOWED_FILES");
     }
 
     @Test

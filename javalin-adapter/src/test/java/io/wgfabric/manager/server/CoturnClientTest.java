@@ -28,7 +28,7 @@ class CoturnClientTest {
                     .start();
             String output;
             try {
-                assertTrue(client.waitFor(20, TimeUnit.SECONDS), "the client did not end");
+                assertTrue(client.waitFor(20, TimeUnit.SECONDS), "timed out waiting for turnutils_stunclient to exit");
                 output = new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             } finally {
                 client.destroyForcibly();

@@ -123,7 +123,7 @@ class CredentialLifecycleTest {
             CertificateRenewer renewal =
                     new CertificateRenewer(store, NodeClientFactory.of(store), InstantSource.system());
             await().atMost(TIMEOUT).until(() -> {
-                assertFalse(renewal.renewIfDue(), "nobody is there to ask");
+                assertFalse(renewal.renewIfDue(), "renewal should fail while no manager is running");
                 return isExpired(original, InstantSource.system());
             });
 
@@ -195,7 +195,7 @@ class CredentialLifecycleTest {
             try (InputStream stream = client.openStream("/v1/watch")) {
                 submit(first, new Command.RemoveNode(peer.id(), "test"));
                 String received = new String(stream.readAllBytes(), StandardCharsets.UTF_8);
-                assertTrue(received.contains("removed"), "the stream ended, and said why");
+                assertTrue(received.contains("removed"), "the watch stream should end with a removal notice");
             }
             ControlException error =
                     assertThrows(ControlException.class, () -> client.call("GET", "/v1/netmap", null, String.class));

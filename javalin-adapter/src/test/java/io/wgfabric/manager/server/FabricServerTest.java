@@ -160,7 +160,10 @@ class FabricServerTest {
         ManagerClients.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m3", null, Void.class);
 
         assertTrue(third.awaitStop());
-        assertEquals(3, third.fabric().view().nodes().size(), "it knows nothing of it by itself");
+        assertEquals(
+                3,
+                third.fabric().view().nodes().size(),
+                "the partitioned manager should not have replicated its own removal");
     }
 
     @Test
@@ -182,11 +185,19 @@ class FabricServerTest {
             await().until(() -> first.fabric().log().status().voters().size() == 1);
 
             logs.get(0).loseLeader();
-            assertThrows(TimeoutException.class, () -> stopResult.get(15, TimeUnit.SECONDS), "its vote may be needed");
+            assertThrows(
+                    TimeoutException.class,
+                    () -> stopResult.get(15, TimeUnit.SECONDS),
+                    "the removed manager should keep running while its vote may be needed");
             logs.get(0).restoreQuorum();
 
-            assertTrue(stopResult.get(30, TimeUnit.SECONDS), "it does not wait for the minute of one that is cut off");
-            assertEquals(1, second.fabric().view().nodes().size(), "it knows that it was removed");
+            assertTrue(
+                    stopResult.get(30, TimeUnit.SECONDS),
+                    "the removed manager should stop before the one-minute demotion timeout");
+            assertEquals(
+                    1,
+                    second.fabric().view().nodes().size(),
+                    "the removed manager should have applied its own removal");
         }
     }
 
@@ -337,12 +348,14 @@ class FabricServerTest {
                 TestCluster.settings("m1"),
                 TestCluster.pools(),
                 stagedEnvironment(logs))) {
-            logs.get(0).loseQuorum("no majority of the managers answers");
+            logs.get(0).loseQuorum("a majority of the managers is unreachable");
             for (String[] readCommand :
                     new String[][] {{"node", "list"}, {"node", "show", "m1"}, {"token", "list"}, {"audit"}}) {
                 StringWriter warning = new StringWriter();
                 assertEquals(0, runCli(warning, readCommand));
-                assertTrue(warning.toString().startsWith("fabric: stale: "), warning.toString());
+                assertTrue(
+                        warning.toString().startsWith("fabric: warning: this response may be stale"),
+                        warning.toString());
                 assertEquals(1, warning.toString().lines().count());
             }
             StringWriter err = new StringWriter();
@@ -350,10 +363,12 @@ class FabricServerTest {
 
             assertEquals(1, runCli(err, "token", "create", "--role", "peer"));
             assertEquals(
-                    "fabric: no majority of the managers answers; if they are lost for good: fabric server recover",
+                    "fabric: a majority of the managers is unreachable; if"
+                            + " the unreachable managers are permanently lost, run: fabric server recover",
                     err.toString().strip());
             assertTrue(
-                    System.nanoTime() - startNanos < Duration.ofSeconds(5).toNanos(), "the write was retried for 6 s");
+                    System.nanoTime() - startNanos < Duration.ofSeconds(5).toNanos(),
+                    "the write should fail within 5 s instead of being retried");
             assertEquals("m1", server.settings().name());
         }
     }
@@ -368,7 +383,7 @@ class FabricServerTest {
                 stagedEnvironment(logs))) {
             String token = TestCluster.issueToken(server, Role.PEER, 1);
             FaultInjectingLog log = logs.get(0);
-            log.loseQuorum("no majority of the managers answers");
+            log.loseQuorum("a majority of the managers is unreachable");
             CompletableFuture<TestPeer> joining =
                     CompletableFuture.supplyAsync(() -> joinPeer(cluster.dataDirectory("p1"), token));
             await().until(() -> log.rejectionCount() > 2);
@@ -412,7 +427,7 @@ class FabricServerTest {
 
     @Test
     void failsIfDataDirectoryCannotBeCreated() throws Exception {
-        Path file = Files.writeString(root.resolve("file"), "in the way");
+        Path file = Files.writeString(root.resolve("file"), "not a directory");
 
         assertThrows(
                 IOException.class,
@@ -427,7 +442,7 @@ class FabricServerTest {
     void failedInitRemovesOnlyItsOwnFiles() throws Exception {
         Path dataDirectory = cluster.dataDirectory("m1");
         Files.createDirectory(dataDirectory);
-        Files.writeString(dataDirectory.resolve("mine.txt"), "not the manager's");
+        Files.writeString(dataDirectory.resolve("mine.txt"), "unrelated file");
 
         assertThrows(
                 IllegalStateException.class,
@@ -436,7 +451,7 @@ class FabricServerTest {
                         TestCluster.settings("m1"),
                         TestCluster.pools(),
                         TestCluster.environment(config -> {
-                            throw new IllegalStateException("no log today");
+                            throw new IllegalStateException("simulated log failure");
                         })));
 
         try (Stream<Path> remaining = Files.list(dataDirectory)) {

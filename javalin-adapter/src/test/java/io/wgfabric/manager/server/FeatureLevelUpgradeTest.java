@@ -90,7 +90,7 @@ class FeatureLevelUpgradeTest {
         assertEquals(FeatureLevels.INITIAL, level(first));
 
         for (int i = 0; i < 3; i++) {
-            assertEquals(FeatureLevels.INITIAL, level(servers.get(2)), "before the upgrade of m" + (i + 1));
+            assertEquals(FeatureLevels.INITIAL, level(servers.get(2)), "feature level before upgrading m" + (i + 1));
             ControlException tooEarly = assertThrows(ControlException.class, this::rotateSealingKey);
             assertEquals("level-too-low", tooEarly.slug());
             assertTrue(String.valueOf(tooEarly.getMessage()).contains("m3"), tooEarly.getMessage());

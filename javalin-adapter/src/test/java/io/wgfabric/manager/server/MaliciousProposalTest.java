@@ -74,7 +74,7 @@ class MaliciousProposalTest {
             assertEquals("forged", entry.request().text());
             assertEquals(attacker.self().id().text(), entry.manager());
 
-            byte[] malformed = "no command".getBytes(StandardCharsets.UTF_8);
+            byte[] malformed = "not a command".getBytes(StandardCharsets.UTF_8);
             assertThrows(
                     CompletionException.class,
                     () -> attacker.fabric()

@@ -128,7 +128,10 @@ final class ManagerAddressChangeTest {
 
         List<FabricServer> restarted = runAll(2, List.of());
 
-        assertEquals(expected, publishedApis(restarted.get(0)), "they were told once");
+        assertEquals(
+                expected,
+                publishedApis(restarted.get(0)),
+                "the new addresses should persist across a restart without hints");
         restarted.forEach(FabricServer::close);
     }
 
@@ -151,7 +154,7 @@ final class ManagerAddressChangeTest {
                 task -> new Thread(task, "start-m1").start());
         String line = "waiting for a majority of the managers: m2 at "
                 + new HostPort(settings(2, 1).advertise(), ports.replicationPort())
-                + "; start them, or say where they are now: fabric server run --manager HOST";
+                + "; start them, or pass their new addresses with 'fabric server run --manager HOST'";
         await().atMost(TIMEOUT).until(() -> progressMessages.contains(line));
 
         FabricServer restarted = FabricServer.run(dataDirectory(2), settings(2, 1), environment);
@@ -182,7 +185,7 @@ final class ManagerAddressChangeTest {
         await().atMost(TIMEOUT)
                 .until(() -> progressMessages.stream()
                         .anyMatch(line -> line.startsWith(
-                                "waiting for a manager at " + settings(1, 2).apiAddress() + ", "
+                                "Waiting for a manager at " + settings(1, 2).apiAddress() + ", "
                                         + settings(1, 1).apiAddress())));
         FabricServer moved = FabricServer.run(dataDirectory(1), settings(1, 2), environment);
 
@@ -203,9 +206,10 @@ final class ManagerAddressChangeTest {
                     "JAVA_TOOL_OPTIONS",
                     "-Djdk.net.hosts.file=" + hosts + " -Dsun.net.inetaddr.ttl=0 -Dsun.net.inetaddr.negative.ttl=0");
 
-            manager.run(variables, "waiting for an address of m1.example.net", "--advertise=m1.example.net");
+            manager.run(
+                    variables, "waiting for advertised host m1.example.net to resolve", "--advertise=m1.example.net");
             Files.writeString(hosts, "127.0.0.1 localhost\n192.0.2.1 m1.example.net\n");
-            manager.awaitOutput("serves again");
+            manager.awaitOutput("is running at revision");
 
             ControlClient operator = ManagerClients.forOperator(DataDirectory.operatorFile(manager.dataDirectory()));
             operator.setManagers(List.of(manager.api()));

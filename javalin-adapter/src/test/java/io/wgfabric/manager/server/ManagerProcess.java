@@ -80,7 +80,7 @@ final class ManagerProcess implements AutoCloseable {
     }
 
     void run() throws IOException {
-        run(Map.of(), "serves again");
+        run(Map.of(), "is running at revision");
     }
 
     /** Restarts the manager and waits until it prints the expected text. */
@@ -135,7 +135,7 @@ final class ManagerProcess implements AutoCloseable {
                 .pollInterval(Duration.ofMillis(50))
                 .until(() -> !started.isAlive() || Files.readString(logFile()).contains(readyText));
         if (!started.isAlive()) {
-            throw new IOException(name() + " has ended: " + Files.readString(logFile()));
+            throw new IOException("manager " + name() + " exited during startup: " + Files.readString(logFile()));
         }
     }
 

@@ -86,7 +86,9 @@ class NativeCryptoTest {
 
         String signed = signer.sign(netmap);
 
-        assertTrue(signed.length() > 1 << 20, signed.length() + " characters");
+        assertTrue(
+                signed.length() > 1 << 20,
+                "the signed netmap should exceed 1 MiB, but has " + signed.length() + " characters");
         NetmapVerifier verifier =
                 new NetmapVerifier(CLUSTER, () -> TrustBundle.of(ca.certificate()), InstantSource.system());
         assertEquals(netmap, verifier.verify(signed));
@@ -94,7 +96,9 @@ class NativeCryptoTest {
         Netmap empty = new Netmap(CLUSTER, 1, new Revision(0), Netmap.DEFAULT_MTU, netmap.pools(), List.of());
         String delta = signer.sign(NetmapDelta.between(DigestedNetmap.of(empty), DigestedNetmap.of(netmap)))
                 .line();
-        assertTrue(delta.length() > 1 << 20, delta.length() + " characters");
+        assertTrue(
+                delta.length() > 1 << 20,
+                "the signed delta should exceed 1 MiB, but has " + delta.length() + " characters");
         VerifiedNetmap base = verifier.verify(new SignedNetmap(signer.sign(empty), List.of()), 0);
         assertEquals(
                 NODE_COUNT,

@@ -251,7 +251,7 @@ class NetmapTamperingTest {
         }
         int readsBefore = backend.reads.get();
         await(attack).atMost(TIMEOUT).until(() -> backend.reads.get() > readsBefore + 1);
-        assertEquals(plansBefore, backend.plans, attack + ": the tunnels were touched");
+        assertEquals(plansBefore, backend.plans, attack + ": the tunnel configuration should not change");
 
         proxy.setInterceptor(StreamInterceptor.NONE);
         await(attack).atMost(TIMEOUT).until(() -> newKeys.stream().allMatch(backend::hasPeer));
@@ -332,7 +332,7 @@ class NetmapTamperingTest {
                         StreamInterceptor.send(previousDelta, out);
                     }
                     if (interceptions.get() > 1) {
-                        throw new IOException("so that the agent asks again");
+                        throw new IOException("aborting the stream to force a reconnect");
                     }
                 },
                 false);
@@ -344,7 +344,7 @@ class NetmapTamperingTest {
         proxy.setInterceptor((line, out) -> interceptions.incrementAndGet());
         PublicKey newKey = addPeer();
         await().atMost(Duration.ofSeconds(90))
-                .until(() -> peerRow().path("drift").asString("").contains("should have"));
+                .until(() -> peerRow().path("drift").asString("").contains("should be at"));
         assertTrue(interceptions.get() > 0);
         assertEquals(false, backend.hasPeer(newKey));
 

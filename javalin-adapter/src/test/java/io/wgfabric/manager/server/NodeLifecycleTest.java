@@ -81,7 +81,7 @@ class NodeLifecycleTest {
         assertEquals("pending", json("node", "show", "web-1").path("status").asString());
         assertTrue(runCli(0, "status").contains("1 pending"));
 
-        assertEquals("Node web-1 is approved.\n", runCli(0, "node", "approve", "web-1"));
+        assertEquals("Approved node web-1.\n", runCli(0, "node", "approve", "web-1"));
 
         assertTrue(peer.restarted()
                 .acceptNetmap(peer.fetchNetmap())
@@ -95,7 +95,7 @@ class NodeLifecycleTest {
         JsonNode token = json("token", "create", "--role", "peer");
         TestPeer peer = TestPeer.join(root.resolve("web-1"), token.path("token").asString());
 
-        runCli(0, "node", "quarantine", "web-1", "--reason", "odd traffic", "--for", "2s");
+        runCli(0, "node", "quarantine", "web-1", "--reason", "suspicious traffic", "--for", "2s");
 
         assertEquals(
                 "node-quarantined",
@@ -112,13 +112,13 @@ class NodeLifecycleTest {
         assertEquals(600, token.path("graceSeconds").asInt());
         TestPeer.join(root.resolve("web-1"), token.path("token").asString());
 
-        runCli(0, "node", "remove", "web-1", "--reason", "disk died");
+        runCli(0, "node", "remove", "web-1", "--reason", "disk failure");
 
         assertEquals(1, json("node", "list").size());
         assertEquals(2, json("node", "list", "--all").size());
         JsonNode row = json("node", "show", "web-1");
         assertEquals("removed", row.path("status").asString());
-        assertEquals("disk died", row.path("cause").asString());
+        assertEquals("disk failure", row.path("cause").asString());
         assertEquals(
                 "web-1",
                 json("token", "show", token.path("id").asString())
@@ -136,7 +136,7 @@ class NodeLifecycleTest {
         TestPeer.join(root.resolve("web-1"), tokenText);
         TestPeer.join(root.resolve("web-2"), tokenText);
 
-        assertEquals("Node web-1 is removed.\n", runCli(0, "node", "remove", "web-1", "--keep-token"));
+        assertEquals("Removed node web-1.\n", runCli(0, "node", "remove", "web-1", "--keep-token"));
         TestPeer.join(root.resolve("again"), tokenText);
 
         runCli(0, "node", "remove", "web-2", "--reason", "stolen");
@@ -159,7 +159,7 @@ class NodeLifecycleTest {
                 "2126-03-01T09:00:00+01:00",
                 "--needs-approval");
 
-        assertTrue(text.contains("from 2126-03-01T08:00:00Z on"), text);
+        assertTrue(text.contains("from 2126-03-01T08:00:00Z until "), text);
         assertTrue(text.contains("fabric node approve NODE"), text);
         assertTrue(runCli(2, "token", "create", "--role", "peer", "--not-before", "tomorrow")
                 .contains("2026-03-01T08:00:00Z"));

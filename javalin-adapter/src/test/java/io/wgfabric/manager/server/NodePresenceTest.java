@@ -135,6 +135,6 @@ class NodePresenceTest {
                 .toMillis();
         assertTrue(
                 differenceMillis < 5_000,
-                () -> "they differ by " + differenceMillis + " ms about since when it is online");
+                () -> "the managers' online-since times differ by " + differenceMillis + " ms");
     }
 }

@@ -70,7 +70,7 @@ class QuorumRecoveryTest {
 
     private Revision recover(String name) throws IOException {
         try (QuorumRecovery recovery = open(name)) {
-            return recovery.execute("root", "two disks died");
+            return recovery.execute("root", "two disks failed");
         }
     }
 
@@ -131,7 +131,7 @@ class QuorumRecoveryTest {
                 1,
                 new Revision(9_999));
         CryptoException error = assertThrows(CryptoException.class, () -> peer.acceptNetmap(oldEpochNetmap));
-        assertTrue(singleLineMessage(error).contains("epoch that is over"));
+        assertTrue(singleLineMessage(error).contains("superseded epoch"));
         assertThrows(CryptoException.class, () -> peer.restarted().acceptNetmap(oldEpochNetmap));
         AuditEntry entry = view(restarted).audit().stream()
                 .filter(candidate -> candidate.action().equals("recover-cluster"))
@@ -139,7 +139,7 @@ class QuorumRecoveryTest {
                 .orElseThrow();
         assertEquals("root", entry.actor().id());
         assertTrue(entry.detail().contains("m1 (") && entry.detail().contains("m2 ("), entry.detail());
-        assertTrue(entry.detail().endsWith("two disks died"), entry.detail());
+        assertTrue(entry.detail().endsWith("two disks failed"), entry.detail());
     }
 
     @Test
@@ -206,7 +206,7 @@ class QuorumRecoveryTest {
     void interruptedRecoveryBlocksStartupUntilRetried(int steps) throws Exception {
         createTwoStoppedManagers();
         try (QuorumRecovery recovery = open("m1")) {
-            recovery.begin("root", "two disks died");
+            recovery.begin("root", "two disks failed");
             if (steps >= 2) {
                 recovery.makeSoleVoter();
             }
@@ -219,7 +219,7 @@ class QuorumRecoveryTest {
         try (QuorumRecovery recovery = open("m1")) {
             assertTrue(recovery.plan().inProgress());
             assertEquals(2, recovery.plan().epoch());
-            recovery.execute("somebody else", "another reason");
+            recovery.execute("another user", "another reason");
         }
 
         FabricServer restarted = cluster.run("m1");
@@ -251,8 +251,8 @@ class QuorumRecoveryTest {
 
         String error = startupError("m2");
 
-        assertTrue(error.contains("recovered as epoch 2"), error);
-        assertTrue(error.contains("left behind in epoch 1"), error);
+        assertTrue(error.contains("recovered to epoch 2"), error);
+        assertTrue(error.contains("still in epoch 1"), error);
         assertEquals(1, recovered.fabric().log().status().voters().size());
         assertEquals(1, view(recovered).nodes().size());
     }
@@ -276,7 +276,8 @@ class QuorumRecoveryTest {
         cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), TestCluster.environment(recordingFactory));
 
         String api = Objects.requireNonNull(first.self().services()).api();
-        assertTrue(savedAddresses.get(0).contains("\"" + api + "\""), savedAddresses + " without " + api);
+        assertTrue(
+                savedAddresses.get(0).contains("\"" + api + "\""), "expected " + savedAddresses + " to contain " + api);
     }
 
     @Test
@@ -295,7 +296,7 @@ class QuorumRecoveryTest {
                 .join()
                 .orThrow();
 
-        assertTrue(startupError("m3").contains("no member of the cluster any more"));
+        assertTrue(startupError("m3").contains("no longer a cluster member"));
     }
 
     /** A voter that restarted empty under its old ID would lose the votes and entries that it had acknowledged. */
@@ -307,10 +308,10 @@ class QuorumRecoveryTest {
 
         String error = startupError("m2");
 
-        assertTrue(error.contains("the log of this manager is gone"), error);
+        assertTrue(error.contains("the Raft log is missing"), error);
         assertFalse(Files.exists(cluster.dataDirectory("m2").resolve("raft")));
         assertTrue(singleLineMessage(assertThrows(IOException.class, () -> open("m2")))
-                .contains("log of this manager is gone"));
+                .contains("the Raft log is missing"));
     }
 
     @Test
@@ -339,7 +340,7 @@ class QuorumRecoveryTest {
         IOException error = assertThrows(
                 IOException.class, () -> FabricServer.run(copy, TestCluster.settings("m1"), TestCluster.environment()));
 
-        assertTrue(singleLineMessage(error).contains("is a copy of its folder"));
+        assertTrue(singleLineMessage(error).contains("is a copy of its data directory"));
     }
 
     private static void copy(Path from, Path to) throws IOException {

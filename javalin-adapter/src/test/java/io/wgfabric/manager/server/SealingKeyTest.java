@@ -225,7 +225,7 @@ class SealingKeyTest {
                 () -> FabricServer.init(
                         cluster.dataDirectory("m1"), settings, TestCluster.pools(), TestCluster.environment()));
 
-        assertTrue(String.valueOf(error.getMessage()).contains("exists already"), error.getMessage());
+        assertTrue(String.valueOf(error.getMessage()).contains("already exists"), error.getMessage());
         assertEquals("something", Files.readString(existing));
         assertFalse(Files.exists(cluster.dataDirectory("m1")));
     }
@@ -385,6 +385,6 @@ class SealingKeyTest {
                 "--data",
                 cluster.dataDirectory("m2").toString());
         assertEquals(1, error.status());
-        assertTrue(error.err().contains("may not"), error.err());
+        assertTrue(error.err().contains("permission denied"), error.err());
     }
 }

@@ -99,7 +99,7 @@ class SecretLeakTest {
         // Start capturing after creating the cluster, whose static initializer silences the library loggers.
         log = CapturedLog.start();
         scanner.register("control", marker);
-        scanner.register("control of metrics", METRICS_MARKER);
+        scanner.register("metrics control", METRICS_MARKER);
     }
 
     @AfterEach
@@ -127,8 +127,8 @@ class SecretLeakTest {
         byte[] sealingKey = SealingKeyFile.open(
                         cluster.dataDirectory("m2").resolve("sealing.key"), PassphraseProvider.NONE)
                 .sealingKey();
-        registerToken("manager's token", managerToken);
-        registerToken("peer's token", peerToken);
+        registerToken("manager token", managerToken);
+        registerToken("peer token", peerToken);
         enablePresharedKeys(first);
         registerKeys(first, sealingKey);
         registerNodeKeys("manager 1", cluster.dataDirectory("m1").resolve("node"));
@@ -154,7 +154,7 @@ class SecretLeakTest {
         assertEquals(expectedFindings(outputs.keySet()), findings);
         String logged = new String(log.text(), StandardCharsets.UTF_8);
         for (String logger : List.of("io.wgfabric.", "io.javalin.", "org.jgroups.", "org.eclipse.jetty.")) {
-            assertTrue(logged.contains("\n" + logger), logger + " was listened to");
+            assertTrue(logged.contains("\n" + logger), "expected captured log output from " + logger);
         }
         assertSecretsOnlyInOwnerFiles();
     }
@@ -168,12 +168,12 @@ class SecretLeakTest {
         for (String source : outputs) {
             expected.put(source, Set.of("control"));
         }
-        expected.put("metrics", Set.of("control of metrics"));
+        expected.put("metrics", Set.of("metrics control"));
         expected.put("new token", Set.of("new token"));
         expected.put("new session", Set.of("session"));
         for (String source : List.of(
                 "used session",
-                "session of others",
+                "cross-origin session",
                 "altered session",
                 "ended session",
                 "tokens",
@@ -203,7 +203,10 @@ class SecretLeakTest {
         server.fabric().view().sealedSecrets().forEach((name, ciphertext) -> {
             byte[] secret = sealer.unseal(name, ciphertext);
             scanner.registerClusterSecret(name, secret);
-            assertEquals(Set.of(name), scanner.scan(secret), "can be found, in PKCS #8 too");
+            assertEquals(
+                    Set.of(name),
+                    scanner.scan(secret),
+                    "the scanner should find the secret, including in PKCS #8 form");
             assertEquals(Set.of(name), scanner.scan(Base64.getEncoder().encodeToString(secret)));
         });
         assertTrue(scanner.names().containsAll(List.of("authority-key", "token-key", "config-key", "preshared-key-1")));
@@ -239,7 +242,7 @@ class SecretLeakTest {
             scanner.register(
                     owner + " wireguard " + count++, Base64.getDecoder().decode(keys.group()));
         }
-        assertEquals(2, count, "a private key for each plane");
+        assertEquals(2, count, "expected one private key per interface slot");
     }
 
     /**
@@ -252,7 +255,7 @@ class SecretLeakTest {
         byte[] signInResponse = send(server, "POST", "/v1/session", admin, null);
         Matcher cookie = Pattern.compile("(__Host-fabric=)([A-Za-z0-9_-]{43})")
                 .matcher(new String(signInResponse, StandardCharsets.UTF_8));
-        assertTrue(cookie.find(), "a cookie was set");
+        assertTrue(cookie.find(), "the response should set a session cookie");
         String secret = cookie.group(2);
         scanner.register("session", Base64.getUrlDecoder().decode(secret));
         assertEquals(Set.of("session"), scanner.scan("x" + secret + "y"));
@@ -263,9 +266,9 @@ class SecretLeakTest {
         outputs.put("new session", signInResponse);
         outputs.put("used session", send(server, "GET", "/v1/session", cookieHeaders, null));
         outputs.put(
-                "session's error",
+                "session error",
                 send(server, "POST", "/v1/tokens", sameOriginHeaders, "{\"role\":\"peer\",\"" + marker + "\":1}"));
-        outputs.put("session of others", send(server, "POST", "/v1/tokens", cookieHeaders, "{\"role\":\"peer\"}"));
+        outputs.put("cross-origin session", send(server, "POST", "/v1/tokens", cookieHeaders, "{\"role\":\"peer\"}"));
         String altered = (secret.startsWith("A") ? "B" : "A") + secret.substring(1);
         outputs.put(
                 "altered session",
@@ -297,7 +300,7 @@ class SecretLeakTest {
         byte[] backup = send(server, "GET", "/v1/backup", admin, null);
         outputs.put("backup", backup);
         byte[] sealed = Arrays.copyOfRange(backup, bodyOffset(backup), backup.length);
-        outputs.put("backup, opened", StateCodec.encode(Backup.parse(sealed).open(new Sealer(sealingKey))));
+        outputs.put("decrypted backup", StateCodec.encode(Backup.parse(sealed).open(new Sealer(sealingKey))));
     }
 
     /** Sends a request and returns the response headers and body. */

@@ -34,7 +34,7 @@ public final class SecretScanner {
 
     public void register(String name, byte[] secret) {
         if (secret.length < MIN_BYTES) {
-            throw new IllegalArgumentException(name + " is too short to search for");
+            throw new IllegalArgumentException("secret " + name + " is too short to scan for");
         }
         List<String> variants = new ArrayList<>();
         variants.add(latin1(secret));

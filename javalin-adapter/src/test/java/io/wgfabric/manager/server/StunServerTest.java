@@ -103,13 +103,13 @@ class StunServerTest {
                 }
             } catch (SocketTimeoutException e) {
                 double seconds = (System.nanoTime() - startNanos) * 1e-9;
-                assertTrue(responses >= StunServer.BURST, responses + " answers");
+                assertTrue(responses >= StunServer.BURST, "expected a full burst, but got " + responses + " responses");
                 assertTrue(
                         responses <= StunServer.BURST + StunServer.PER_SECOND * seconds + 1,
-                        responses + " answers in " + seconds + " s");
+                        "rate limit exceeded: " + responses + " responses in " + seconds + " s");
                 return;
             }
-            throw new AssertionError("all " + responses + " requests were answered");
+            throw new AssertionError("rate limit not applied: all " + responses + " requests received a response");
         }
     }
 }

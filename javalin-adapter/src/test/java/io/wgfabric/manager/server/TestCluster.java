@@ -63,12 +63,12 @@ public final class TestCluster implements AutoCloseable {
     private static final class FailingAgentLauncher implements AgentLauncher {
         @Override
         public void check(ServerSettings settings) throws IOException {
-            throw new IOException("these managers have no tunnel");
+            throw new IOException("test managers do not support tunnels");
         }
 
         @Override
         public RunningAgent start(NodeStore node, ServerSettings settings) throws IOException {
-            throw new IOException("these managers have no tunnel");
+            throw new IOException("test managers do not support tunnels");
         }
     }
 
@@ -112,7 +112,7 @@ public final class TestCluster implements AutoCloseable {
                 throw new UncheckedIOException(e);
             }
         }
-        throw new IllegalStateException("no free port in " + MAX_PORT_ATTEMPTS + " tries", lastFailure);
+        throw new IllegalStateException("no free port found after " + MAX_PORT_ATTEMPTS + " attempts", lastFailure);
     }
 
     static List<Prefix> pools() {

@@ -86,7 +86,7 @@ final class AnonymousConnectionFlood implements AutoCloseable {
             context.init(null, new TrustManager[] {new TrustAllManager()}, null);
             return context;
         } catch (java.security.GeneralSecurityException e) {
-            throw new IllegalStateException("no TLS", e);
+            throw new IllegalStateException("cannot create a TLS 1.3 context", e);
         }
     }
 

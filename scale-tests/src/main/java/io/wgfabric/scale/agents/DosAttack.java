@@ -124,7 +124,10 @@ final class DosAttack implements AutoCloseable {
                         .redirectOutput(output.toFile())
                         .start(),
                 output);
-        Await.until("an attack", START_TIMEOUT, () -> attack.samples().size() > 0);
+        Await.until(
+                "the attacker process to start",
+                START_TIMEOUT,
+                () -> attack.samples().size() > 0);
         return attack;
     }
 

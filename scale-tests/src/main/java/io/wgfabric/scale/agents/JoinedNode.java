@@ -87,7 +87,7 @@ public record JoinedNode(
         X509Certificate ca = pinTrust.pinnedCa();
         SignedNetmap netmap = response.signedNetmap();
         if (ca == null || netmap == null) {
-            throw new CryptoException("a join was answered without a configuration");
+            throw new CryptoException("join response contains no netmap");
         }
         TrustBundle trustBundle = TrustBundle.of(ca).update(response.authorities(), CLOCK.instant());
         ClusterTrustManager trust =

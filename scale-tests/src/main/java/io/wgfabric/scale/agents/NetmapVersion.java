@@ -59,7 +59,7 @@ public record NetmapVersion(long epoch, long revision, String signer) {
             end++;
         }
         if (start < field.length() || end == start) {
-            throw new CryptoException("a configuration does not say which it is");
+            throw new CryptoException("netmap has no epoch or revision");
         }
         return Long.parseLong(json, start, end, 10);
     }
@@ -70,7 +70,7 @@ public record NetmapVersion(long epoch, long revision, String signer) {
                     .digest(Base64.getDecoder().decode(certificate));
             return Base64.getUrlEncoder().withoutPadding().encodeToString(hash);
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("there is no SHA-256", e);
+            throw new CryptoException("SHA-256 is not available", e);
         }
     }
 

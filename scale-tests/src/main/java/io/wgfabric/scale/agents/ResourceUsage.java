@@ -33,7 +33,7 @@ public record ResourceUsage(Duration cpuTime, long residentKib) {
                 .mapToLong(line -> Long.parseLong(
                         line.substring(RSS_PREFIX.length()).replace("kB", "").strip()))
                 .findFirst()
-                .orElseThrow(() -> new IOException("a process has ended"));
+                .orElseThrow(() -> new IOException("cannot read memory usage: process has exited"));
         return new ResourceUsage(process.info().totalCpuDuration().orElse(Duration.ZERO), resident);
     }
 
@@ -65,7 +65,7 @@ public record ResourceUsage(Duration cpuTime, long residentKib) {
                 .start();
         try {
             if (!jcmdProcess.waitFor(JCMD_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                throw new IOException("a process does not tell what is on its heap");
+                throw new IOException("jcmd GC.class_histogram timed out");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -77,7 +77,7 @@ public record ResourceUsage(Duration cpuTime, long residentKib) {
                 .filter(line -> line.startsWith(TOTAL_PREFIX))
                 .mapToLong(line -> Long.parseLong(line.strip().split("\\s+", -1)[2]) / 1024)
                 .findFirst()
-                .orElseThrow(() -> new IOException("no sum in " + histogramFile));
+                .orElseThrow(() -> new IOException("no total found in class histogram " + histogramFile));
     }
 
     /** Returns the CPU usage since an earlier sample, as a percentage of one core. */

@@ -40,7 +40,7 @@ final class SharedHttp2Client implements AutoCloseable {
         try {
             client.start();
         } catch (Exception e) {
-            throw new IllegalStateException("no connections can be made", e);
+            throw new IllegalStateException("cannot start the HTTP/2 client", e);
         }
     }
 
@@ -61,7 +61,7 @@ final class SharedHttp2Client implements AutoCloseable {
         try {
             factory.start();
         } catch (Exception e) {
-            throw new IllegalStateException("no TLS", e);
+            throw new IllegalStateException("cannot start the SSL context factory", e);
         }
         return factory;
     }
@@ -111,7 +111,7 @@ final class SharedHttp2Client implements AutoCloseable {
         try {
             client.stop();
         } catch (Exception e) {
-            throw new IllegalStateException("connections do not end", e);
+            throw new IllegalStateException("cannot stop the HTTP/2 client", e);
         }
     }
 }

@@ -75,14 +75,15 @@ final class SimulatedAgentFleet implements AutoCloseable {
             }
             executor.shutdown();
             if (!executor.awaitTermination(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new IllegalStateException(agents.size() + " of " + count + " agents joined in time");
+                throw new IllegalStateException("timed out: only " + agents.size() + " of " + count + " agents joined");
             }
         } finally {
             executor.shutdownNow();
         }
         Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
         if (!firstMessages.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-            throw new IllegalStateException(firstMessages.getCount() + " agents heard nothing");
+            throw new IllegalStateException(
+                    "timed out: " + firstMessages.getCount() + " agents received no watch message");
         }
         return elapsed;
     }
@@ -95,11 +96,11 @@ final class SimulatedAgentFleet implements AutoCloseable {
         Collections.rotate(managerOrder, index % managers.size());
         JoinedNode joinedNode = JoinedNode.join(
                 name, token, managerOrder, JoinedNode.endpoints(index, FIRST_PORT), index % VERIFY_ONE_IN == 0);
-        report.series("join: from new keys to the certificate").recordSince(start);
+        report.series("join: key generation to certificate").recordSince(start);
         report.recordEvent(NodeEvent.EventType.JOINED, name);
         SimulatedAgent agent = new SimulatedAgent(joinedNode, managerOrder, httpClient, scheduler, counters);
         agents.add(agent);
-        LatencySeries series = report.series("join: from new keys to the first line of the stream");
+        LatencySeries series = report.series("join: key generation to first watch message");
         agent.start(() -> {
             series.recordSince(start);
             firstMessages.countDown();

@@ -105,7 +105,7 @@ public final class AgentCpuBenchmark {
     /** Reruns this program in a temporary network namespace and returns its exit status. */
     private static int runInNetworkNamespace() throws IOException, InterruptedException {
         if (!Shell.isInstalled("unshare") || !Shell.isInstalled(WIREGUARD)) {
-            throw new LabException("needs 'unshare' and '" + WIREGUARD + "'");
+            throw new LabException("this benchmark requires 'unshare' and '" + WIREGUARD + "'");
         }
         List<String> options = new ArrayList<>(List.of("-Dbench.alone=true"));
         System.getProperties().stringPropertyNames().stream()
@@ -137,14 +137,14 @@ public final class AgentCpuBenchmark {
                         "--advertise",
                         AGENT_ADDRESS));
         try {
-            Await.until("the agent has its interface", TIMEOUT, AgentCpuBenchmark::hasInterface);
+            Await.until("the agent to create its interface", TIMEOUT, AgentCpuBenchmark::hasInterface);
             List<CpuSample> samples = new ArrayList<>();
             MarkdownTable table = new MarkdownTable(
                     "members",
-                    "agent, ms a change",
-                    "wireguard-go, ms a change",
-                    "agent at rest",
-                    "agent resident, MiB");
+                    "agent, CPU ms per change",
+                    "wireguard-go, CPU ms per change",
+                    "agent idle CPU",
+                    "agent RSS, MiB");
             int requestedSize = BenchmarkRun.intOption("members", 0);
             for (int size : requestedSize == 0 ? CLUSTER_SIZES : new int[] {requestedSize}) {
                 run.sampleLoadAverage();
@@ -184,7 +184,7 @@ public final class AgentCpuBenchmark {
         while (!Files.isExecutable(directory.resolve("fabric"))) {
             directory = directory.getParent();
             if (directory == null) {
-                throw new LabException("the launcher 'fabric' is in no folder above this one");
+                throw new LabException("cannot find the 'fabric' launcher in the working directory or its parents");
             }
         }
         return directory.resolve("fabric").toString();
@@ -273,7 +273,7 @@ public final class AgentCpuBenchmark {
                         .orElse(false))
                 .filter(AgentCpuBenchmark::isInCurrentNetworkNamespace)
                 .findFirst()
-                .orElseThrow(() -> new LabException("no process serves " + INTERFACE));
+                .orElseThrow(() -> new LabException("no wireguard-go process found for " + INTERFACE));
     }
 
     /** Returns whether a process is in this network namespace. A concurrent run has an interface with the same name. */

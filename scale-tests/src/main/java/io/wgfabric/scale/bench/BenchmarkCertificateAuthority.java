@@ -107,7 +107,7 @@ final class BenchmarkCertificateAuthority {
             context.init(keyManagers.getKeyManagers(), trustManagers.getTrustManagers(), null);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new IOException("cannot read the keys of " + member, e);
+            throw new IOException("cannot load the key store of member " + member, e);
         }
     }
 

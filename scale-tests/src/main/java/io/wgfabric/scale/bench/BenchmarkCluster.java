@@ -120,7 +120,7 @@ final class BenchmarkCluster implements AutoCloseable {
      * reachable only from their own network.
      */
     public static void main(String[] clientAddresses) throws IOException {
-        Await.until("the first member leads", () -> isLeader(clientAddresses[0]));
+        Await.until("the first member to become leader", () -> isLeader(clientAddresses[0]));
         try (BenchmarkRpcClient client = new BenchmarkRpcClient(MemberConfig.parseAddress(clientAddresses[0]))) {
             for (int i = 1; i < clientAddresses.length; i++) {
                 client.call(BenchmarkRpcServer.ADD_VOTER, MemberConfig.id(i), Await.DEFAULT_TIMEOUT);
@@ -162,10 +162,10 @@ final class BenchmarkCluster implements AutoCloseable {
      */
     String leaderAddress() {
         Await.until(
-                "all know a leader",
+                "all etcd members to know the leader",
                 () -> !etcd || clientAddresses().stream().map(this::etcdClient).allMatch(EtcdClient::hasLeader));
         return Await.value(
-                "a leader",
+                "a leader to be elected",
                 () -> clientAddresses().stream()
                         .filter(clientAddress ->
                                 etcd ? etcdClient(clientAddress).isLeader() : isLeader(clientAddress))

@@ -29,7 +29,7 @@ public final class BenchmarkResultDiff {
     private static Path pathProperty(String property) {
         String file = System.getProperty(property);
         if (file == null) {
-            throw new LabException("name the two files: -Dbench.before=FILE -Dbench.after=FILE");
+            throw new LabException("two result files are required: -Dbench.before=FILE -Dbench.after=FILE");
         }
         return Path.of(file);
     }
@@ -51,7 +51,8 @@ public final class BenchmarkResultDiff {
             }
         });
         if (table.rows().size() == 1) {
-            throw new LabException("the two files have no figure in common: are they of one benchmark?");
+            throw new LabException(
+                    "the result files have no metric in common; check that they are from the same benchmark");
         }
         return table;
     }

@@ -54,8 +54,7 @@ final class BenchmarkRpcClient implements WriteClient {
     }
 
     private void failAll() {
-        pending.forEach(
-                (requestId, future) -> future.completeExceptionally(new IOException("the connection was closed")));
+        pending.forEach((requestId, future) -> future.completeExceptionally(new IOException("connection closed")));
         pending.clear();
     }
 

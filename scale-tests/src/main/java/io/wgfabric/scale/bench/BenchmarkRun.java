@@ -110,7 +110,7 @@ final class BenchmarkRun implements AutoCloseable {
         Files.write(file, Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsBytes(result));
         Path page = resultDirectory.resolve(name + ".html");
         Files.writeString(page, HtmlTablePage.render(name, describeMachine(), tables));
-        print("written: %s and %s", file, page);
+        print("Results written to %s and %s", file, page);
     }
 
     /** Deletes the working directory with the members' data and logs, unless {@code -Dbench.keep=true} is set. */

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
  * The builds are measured alternately, each on clusters started by its own launcher. Requires root, iperf3 and etcd.
  */
 public final class BuildComparisonBenchmark {
-    private static final String CURRENT = "this build";
-    private static final String BASELINE = "the other one";
+    private static final String CURRENT = "current build";
+    private static final String BASELINE = "baseline build";
     private static final int LARGE_CLUSTER_PEERS = BenchmarkRun.intOption("peers", 30);
     private static final int SMALL_CLUSTER_PEERS = LARGE_CLUSTER_PEERS / 3;
     private static final int IDLE_SAMPLES = BenchmarkRun.intOption("samples", 5);
@@ -66,7 +66,7 @@ public final class BuildComparisonBenchmark {
         for (String launcher : launchers.values()) {
             Shell.Result result = Shell.run(BUILD_TIMEOUT, Map.of(), List.of(launcher, "--version"));
             if (!result.ok()) {
-                throw new IllegalArgumentException(launcher + " does not run: " + result.reason());
+                throw new IllegalArgumentException("cannot run " + launcher + ": " + result.reason());
             }
         }
     }
@@ -143,16 +143,20 @@ public final class BuildComparisonBenchmark {
                 .getLocation()
                 .getPath());
         recordSample(
-                "a Java that says hello, ms of a processor",
+                "hello-world JVM, CPU ms",
                 build,
                 commandCpuMillis(manager, java, "-cp", classes, HelloWorld.class.getName()));
         manager.runCli("status");
         double cpuBefore = cpuMillis(manager);
-        recordSample("status on a manager, ms of a processor", build, commandCpuMillis(manager, launcher, "status"));
-        recordSample("and of that manager's", build, (cpuMillis(manager) - cpuBefore) / COMMAND_REPETITIONS);
+        recordSample(
+                "'fabric status' on a manager, client CPU ms", build, commandCpuMillis(manager, launcher, "status"));
+        recordSample(
+                "'fabric status' on a manager, manager CPU ms",
+                build,
+                (cpuMillis(manager) - cpuBefore) / COMMAND_REPETITIONS);
         Path operatorFile = manager.local().dataDirectory().resolve("operator.json");
         recordSample(
-                "status with an operator's file",
+                "'fabric status --context FILE', client CPU ms",
                 build,
                 commandCpuMillis(manager, launcher, "status", "--context", operatorFile));
         recordSample("--version", build, commandCpuMillis(manager, launcher, "--version"));
@@ -177,11 +181,11 @@ public final class BuildComparisonBenchmark {
         FabricNode peer = fabric.createNode(Role.PEER);
         Duration joinLatency =
                 Durations.measure(() -> peer.launch(token)).plus(peer.machine().awaitPing(target));
-        recordSample("peer join to the first answered ping, ms", build, joinLatency.toNanos() / 1e6);
+        recordSample("'peer join' to first ping reply, ms", build, joinLatency.toNanos() / 1e6);
         peer.host().powerOff();
         Duration restartLatency =
                 Durations.measure(peer::relaunch).plus(peer.machine().awaitPing(target));
-        recordSample("peer run, interface gone, ms", build, restartLatency.toNanos() / 1e6);
+        recordSample("'peer run' after interface loss to first ping reply, ms", build, restartLatency.toNanos() / 1e6);
         return peer;
     }
 
@@ -191,20 +195,21 @@ public final class BuildComparisonBenchmark {
                 receiver.host().spawn(Map.of(), fabric.logDirectory().resolve("iperf3.log"), List.of("iperf3", "-s"));
         try {
             Await.until(
-                    "iperf3 listens", () -> receiver.run("ss", "-Hltn").out().contains(":5201"));
+                    "the iperf3 server to listen",
+                    () -> receiver.run("ss", "-Hltn").out().contains(":5201"));
             recordSample(
-                    "TCP, direct, Mbit/s",
+                    "TCP throughput, direct, Mbit/s",
                     build,
                     TunnelThroughputBenchmark.measureBitsPerSecond(sender.host(), receiver.v4(), 2) / 1e6);
             receiver.processUsage().stream()
                     .filter(process -> process.name().startsWith("wireguard"))
-                    .forEach(process ->
-                            recordSample("wireguard-go after it, MiB", build, process.residentKib() / 1024.0));
+                    .forEach(process -> recordSample(
+                            "wireguard-go RSS after the transfer, MiB", build, process.residentKib() / 1024.0));
             fabric.runCliJson("mesh", "set", "--topology", "hub");
-            Await.until("both are spokes", () -> !sender.isDirect(receiver) && !receiver.isDirect(sender));
+            Await.until("both peers to become spokes", () -> !sender.isDirect(receiver) && !receiver.isDirect(sender));
             sender.machine().awaitPing(receiver.v4());
             recordSample(
-                    "TCP, through a hub, Mbit/s",
+                    "TCP throughput, via a hub, Mbit/s",
                     build,
                     TunnelThroughputBenchmark.measureBitsPerSecond(sender.host(), receiver.v4(), 2) / 1e6);
         } finally {
@@ -228,11 +233,11 @@ public final class BuildComparisonBenchmark {
         Address target = fabric.manager().v4();
         peers.forEach(peer -> peer.machine().awaitPing(target));
         recordSample(
-                LARGE_CLUSTER_PEERS + " agents at once until all are in, s",
+                "time to complete " + LARGE_CLUSTER_PEERS + " concurrent joins, s",
                 build,
                 Durations.since(startNanos).toNanos() / 1e9);
         recordSample(
-                "managers' processor for each of them, ms",
+                "manager CPU time per join, ms",
                 build,
                 (totalCpuMillis(fabric.managers()) - cpuBefore) / LARGE_CLUSTER_PEERS);
     }
@@ -251,12 +256,12 @@ public final class BuildComparisonBenchmark {
                 .toList();
         long startNanos = System.nanoTime();
         largeClusters.forEach((build, fabric) -> groups.add(new NodeGroup(
-                "an agent at rest among " + LARGE_CLUSTER_PEERS + ", % of a processor",
+                "idle agent with " + LARGE_CLUSTER_PEERS + " peers, CPU %",
                 build,
                 fabric.peers().stream().filter(FabricNode::isRunning).toList())));
         smallClusters.forEach((build, fabric) -> groups.add(
-                new NodeGroup("a manager at rest among " + SMALL_CLUSTER_PEERS + ", %", build, fabric.managers())));
-        groups.add(new NodeGroup("an etcd member at rest, %", CURRENT, members));
+                new NodeGroup("idle manager with " + SMALL_CLUSTER_PEERS + " peers, CPU %", build, fabric.managers())));
+        groups.add(new NodeGroup("idle etcd member, CPU %", CURRENT, members));
         Await.sleep(Duration.ofSeconds(15));
         double elapsedMillis = Durations.since(startNanos).toNanos() / 1e6;
         for (NodeGroup group : groups) {
@@ -286,7 +291,7 @@ public final class BuildComparisonBenchmark {
     }
 
     private void report(BenchmarkRun run) throws IOException {
-        MarkdownTable table = new MarkdownTable("work, medians", CURRENT, BASELINE, "ratio");
+        MarkdownTable table = new MarkdownTable("metric (median)", CURRENT, BASELINE, "ratio");
         samples.forEach((metric, builds) -> {
             double current = BenchmarkRun.median(builds.getOrDefault(CURRENT, List.of()));
             double baseline = BenchmarkRun.median(builds.getOrDefault(BASELINE, List.of()));

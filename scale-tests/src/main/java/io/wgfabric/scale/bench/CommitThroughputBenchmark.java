@@ -37,15 +37,15 @@ public final class CommitThroughputBenchmark {
                             run, BenchmarkCluster.loopbackBuilder(), UpstreamRaftMemberMain.class);
                     BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, BenchmarkCluster.loopbackBuilder());
                     InterleavedBenchmarkRunner runner = new InterleavedBenchmarkRunner(run, List.of(1, 64))) {
-                runner.addSystem("ours", "front", fabric.leaderAddress());
+                runner.addSystem("fabric", "front", fabric.leaderAddress());
                 runner.addSystem(UPSTREAM, "front", upstream.leaderAddress());
                 runner.addSystem(ETCD, "etcd", etcd.leaderAddress());
                 runner.measure(BenchmarkRun.intOption("rounds", 5), seconds, BenchmarkRun.intOption("warmup", 10));
                 run.printTable(runner.table("commits", List.of(UPSTREAM, ETCD)));
                 BenchmarkRun.print(
-                        "Medians over rounds of %d s, in slices of 2 s taken in turn; the ratios are medians of the rounds'"
-                                + " ratios. Synced to disk, mutual TLS between members, plaintext loopback to the client."
-                                + " %s",
+                        "Medians of %d s rounds, measured in interleaved 2 s slices; ratios"
+                                + " are medians of per-round ratios. With fsync, mutual TLS between"
+                                + " members and plaintext loopback to the client. %s",
                         seconds, run.describeMachine());
                 run.writeResults(new BenchmarkResult(
                         run.describeMachine(), BenchmarkCluster.etcdVersion(), seconds, runner.samples()));

@@ -40,7 +40,8 @@ public final class ContainerStartupBenchmark {
                     rounds.add(measure(run, tag));
                 }
             }
-            MarkdownTable table = new MarkdownTable("images, medians", "until all have joined, s", "an agent, MiB");
+            MarkdownTable table =
+                    new MarkdownTable("image tag", "median time until all joined, s", "median agent RSS, MiB");
             for (String tag : tags) {
                 List<RoundResult> tagRounds =
                         rounds.stream().filter(round -> round.tag().equals(tag)).toList();

@@ -55,7 +55,9 @@ final class DockerSwarmNode implements AutoCloseable {
                         "--iptables=false"));
         DockerSwarmNode engine = new DockerSwarmNode(host, socket, process);
         Await.until(
-                "a Docker engine on " + host, TIMEOUT, () -> engine.run("info").ok());
+                "the Docker engine on " + host + " to start",
+                TIMEOUT,
+                () -> engine.run("info").ok());
         return engine;
     }
 
@@ -89,7 +91,7 @@ final class DockerSwarmNode implements AutoCloseable {
                 manager.host.address() + ":" + PORT);
         String id = runChecked("info", "--format={{.Swarm.NodeID}}");
         Await.until(
-                host + " is ready",
+                "swarm node " + host + " to become ready",
                 TIMEOUT,
                 () -> manager.run("node", "inspect", "--format={{.Status.State}}", id)
                         .out()

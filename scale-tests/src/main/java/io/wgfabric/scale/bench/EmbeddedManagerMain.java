@@ -101,6 +101,7 @@ public final class EmbeddedManagerMain implements BenchmarkRpcServer.LogBackend 
 
     @Override
     public CompletionStage<Void> addVoter(String member) {
-        return CompletableFuture.failedFuture(new IllegalStateException("these members find each other by themselves"));
+        return CompletableFuture.failedFuture(new IllegalStateException(
+                "addVoter is not supported: embedded managers form their cluster automatically"));
     }
 }

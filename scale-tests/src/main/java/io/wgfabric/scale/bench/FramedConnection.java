@@ -87,7 +87,7 @@ final class FramedConnection implements AutoCloseable {
             while (open) {
                 int length = in.readInt() - HEADER_BYTES;
                 if (length < 0 || length > MAX_BODY_BYTES) {
-                    throw new IOException("a frame of " + length + " bytes");
+                    throw new IOException("invalid frame length: " + length + " bytes");
                 }
                 byte type = in.readByte();
                 long requestId = in.readLong();

@@ -107,7 +107,7 @@ final class InterleavedBenchmarkRunner implements AutoCloseable {
      */
     MarkdownTable table(String unit, List<String> baselines) {
         List<String> headings = new ArrayList<>(
-                List.of("system", "in flight", unit + "/s", "least", "most", "p50 ms", "p99 ms", "failed"));
+                List.of("system", "in flight", unit + "/s", "min", "max", "p50 ms", "p99 ms", "failed"));
         baselines.forEach(baseline -> headings.add("x " + baseline));
         MarkdownTable table = new MarkdownTable(headings.toArray(String[]::new));
         for (int concurrency : concurrencyLevels) {

@@ -67,7 +67,8 @@ final class JoinLoadClient implements WriteClient {
                                 HttpResponse.BodyHandlers.ofByteArray())
                         .thenAccept(response -> {
                             if (response.statusCode() != HTTP_OK) {
-                                throw new IllegalStateException("answered " + response.statusCode());
+                                throw new IllegalStateException(
+                                        "join failed with HTTP status " + response.statusCode());
                             }
                         }),
                 () -> {});
@@ -102,7 +103,7 @@ final class JoinLoadClient implements WriteClient {
             out.flush();
             String response = new String(socket.getInputStream().readAllBytes(), US_ASCII);
             if (!response.startsWith("HTTP/1.1 200 ")) {
-                throw new IllegalStateException(response.lines().findFirst().orElse("no answer"));
+                throw new IllegalStateException(response.lines().findFirst().orElse("empty HTTP response"));
             }
         } catch (IOException e) {
             throw new IllegalStateException(e);

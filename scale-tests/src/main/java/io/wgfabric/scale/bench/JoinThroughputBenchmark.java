@@ -50,25 +50,25 @@ public final class JoinThroughputBenchmark {
                 managers.runCliJson("mesh", "set", "--topology", System.getProperty("bench.topology", "hub"));
                 String leader = managers.leader().apiAddress();
                 String token = managers.createToken(Role.PEER, 0).text();
-                runner.addSystem("join, HTTPS kept", "https", leader, token);
-                runner.addSystem("join, HTTPS new", "connect", leader, token);
+                runner.addSystem("join, HTTPS keep-alive", "https", leader, token);
+                runner.addSystem("join, HTTPS new connection", "connect", leader, token);
                 try (BenchmarkRpcClient rpcClient =
                         new BenchmarkRpcClient(MemberConfig.parseAddress(embedded.leaderAddress()))) {
                     String embeddedToken = rpcClient.call(BenchmarkRpcServer.STATUS, "", Duration.ofSeconds(10))
                             .split(" ", -1)[2];
                     runner.addSystem(
-                            "join, embedded",
+                            "join, embedded HTTPS",
                             "https",
                             embedded.leaderAddress().replaceFirst(":\\d+$", ":" + EmbeddedManagerMain.PORT),
                             embeddedToken);
                 }
-                runner.addSystem("join, library", "library", embedded.leaderAddress());
+                runner.addSystem("join, embedded API", "library", embedded.leaderAddress());
                 runner.addSystem(ETCD, "etcd", etcd.leaderAddress());
                 runner.measure(BenchmarkRun.intOption("rounds", 3), seconds, BenchmarkRun.intOption("warmup", 6));
-                run.printTable(runner.table("done", List.of(ETCD)));
+                run.printTable(runner.table("ops", List.of(ETCD)));
                 BenchmarkRun.print(
-                        "Medians over rounds of %d s, in slices of 2 s taken in turn. Synced to disk, mutual TLS between"
-                                + " members. %s",
+                        "Medians of %d s rounds, measured in interleaved 2 s slices."
+                                + " With fsync and mutual TLS between members. %s",
                         seconds, run.describeMachine());
                 run.writeResults(new BenchmarkResult(
                         run.describeMachine(), BenchmarkCluster.etcdVersion(), seconds, runner.samples()));

@@ -106,7 +106,7 @@ public final class LeaderFailoverBenchmark {
                 FailoverSample sample = killLeader(kill, target.getKey(), target.getValue());
                 samples.add(sample);
                 BenchmarkRun.print(
-                        "kill %2d  %-6s  client at %-8s  outage %6.0f ms  (usual gap %.0f ms, load %.1f)",
+                        "kill %2d  %-6s  client on %-8s  outage %6.0f ms  (baseline gap %.0f ms, load %.1f)",
                         kill,
                         sample.system(),
                         sample.connectedTo(),
@@ -126,14 +126,17 @@ public final class LeaderFailoverBenchmark {
         client.sendCommand("prefer " + (connectToLeader ? leader : (leader + 1) % BenchmarkCluster.DEFAULT_SIZE));
         client.clear();
         client.sendCommand("go");
-        Await.until("the client of " + system + " goes", TIMEOUT, () -> client.ackCount() >= STEADY_STATE_ACKS);
+        Await.until(
+                "the " + system + " client to reach a steady state",
+                TIMEOUT,
+                () -> client.ackCount() >= STEADY_STATE_ACKS);
         Thread.sleep(random.nextInt(1000));
         double baselineGap = client.medianGapMillis();
         int victim = target.leader().getAsInt();
         long killedAtNanos = System.nanoTime();
         target.cluster().managers().get(victim).kill();
         Await.until(
-                "the client of " + system + " goes on",
+                "the " + system + " client to recover from the leader kill",
                 TIMEOUT,
                 () -> System.nanoTime() - killedAtNanos > OBSERVATION_NANOS
                         && client.ackCountSince(killedAtNanos) >= STEADY_STATE_ACKS);
@@ -147,7 +150,8 @@ public final class LeaderFailoverBenchmark {
     }
 
     private void report(Map<String, SystemUnderTest> targets) throws IOException {
-        MarkdownTable table = new MarkdownTable("system", "client at", "kills", "median s", "least s", "worst s");
+        MarkdownTable table =
+                new MarkdownTable("system", "client connected to", "kills", "median, s", "min, s", "max, s");
         for (String system : targets.keySet()) {
             for (String role : List.of("leader", "follower", "any")) {
                 List<Double> outages = samples.stream()
@@ -169,7 +173,7 @@ public final class LeaderFailoverBenchmark {
             }
         }
         run.printTable(table);
-        BenchmarkRun.print("%s; etcd with its default timings", run.describeMachine());
+        BenchmarkRun.print("%s; etcd with default timings", run.describeMachine());
         run.writeResults(new BenchmarkResult(run.describeMachine(), BenchmarkCluster.etcdVersion(), samples));
     }
 

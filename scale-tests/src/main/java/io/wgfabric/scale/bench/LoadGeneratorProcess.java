@@ -41,7 +41,7 @@ final class LoadGeneratorProcess implements AutoCloseable {
         out.flush();
         String line = in.readLine();
         if (line == null) {
-            throw new IOException("the client ended; see its log");
+            throw new IOException("load generator exited unexpectedly; see its log");
         }
         return LoadGeneratorMain.Measurement.parse(line);
     }

@@ -103,7 +103,7 @@ public final class ManagerFootprintBenchmark {
         try (JGroupsLog log = openLog(directory);
                 EmbeddedFabric fabric = EmbeddedFabric.open(log, POOLS, SEALING_KEY, InstantSource.system())) {
             if (fabric.fabric().view().nodes().size() < members) {
-                throw new IllegalStateException("nodes are missing after a start");
+                throw new IllegalStateException("nodes are missing after the restart");
             }
             System.out.println("serves");
         }
@@ -150,16 +150,16 @@ public final class ManagerFootprintBenchmark {
                 maxLatencies,
                 baselineLatencies,
                 startMillis);
-        MarkdownTable table = new MarkdownTable("of " + members + " nodes", "median", "worst");
-        table.addRow("heap for each, KiB", format(result.heapKibPerMember()), "");
-        table.addRow("size of a snapshot, MiB", format(snapshotBytes / 1048576.0), "");
-        addRow(table, "a snapshot is on the disk, ms", snapshotMillis);
-        addRow(table, "longest wait for a command meanwhile, ms", maxLatencies);
+        MarkdownTable table = new MarkdownTable("metric (" + members + " nodes)", "median", "max");
+        table.addRow("heap per node, KiB", format(result.heapKibPerMember()), "");
+        table.addRow("snapshot size, MiB", format(snapshotBytes / 1048576.0), "");
+        addRow(table, "snapshot write time, ms", snapshotMillis);
+        addRow(table, "max command latency during the snapshot, ms", maxLatencies);
         addRow(
                 table,
-                "longest wait for a command in " + BASELINE_PERIOD.toSeconds() + " s before, ms",
+                "max command latency in the " + BASELINE_PERIOD.toSeconds() + " s before the snapshot, ms",
                 baselineLatencies);
-        addRow(table, "process start until it has all nodes, ms", startMillis);
+        addRow(table, "restart time until all nodes are loaded, ms", startMillis);
         run.printTable(table);
         BenchmarkRun.print("%s", run.describeMachine());
         run.writeResults(result);
@@ -221,7 +221,7 @@ public final class ManagerFootprintBenchmark {
         permits.acquire(MAX_IN_FLIGHT);
         Throwable error = failure.get();
         if (error != null) {
-            throw new IllegalStateException("a join failed", error);
+            throw new IllegalStateException("failed to join a node", error);
         }
     }
 
@@ -262,8 +262,8 @@ public final class ManagerFootprintBenchmark {
                 line = reader.readLine();
             }
             if (line == null) {
-                throw new IllegalStateException(
-                        "it did not start; see " + run.workDirectory().resolve("start.log"));
+                throw new IllegalStateException("manager process failed to start; see "
+                        + run.workDirectory().resolve("start.log"));
             }
             return (System.nanoTime() - startNanos) / 1e6;
         }

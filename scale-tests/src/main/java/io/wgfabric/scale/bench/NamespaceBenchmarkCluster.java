@@ -59,7 +59,7 @@ final class NamespaceBenchmarkCluster {
     void awaitConverged() {
         long startNanos = System.nanoTime();
         long minAppliedIndex = probeLog.refresh().highestAppliedIndex();
-        Await.until("all members agree", () -> isConverged(startNanos, minAppliedIndex));
+        Await.until("all members to agree on a leader and catch up", () -> isConverged(startNanos, minAppliedIndex));
     }
 
     /**

@@ -32,8 +32,8 @@ public final class NodeIsolationBenchmark {
     /** The role of the member to isolate. Since etcd has no coordinator, any follower takes that role. */
     private enum VictimRole {
         LEADER("leader"),
-        COORDINATOR("JGroups' coordinator, a follower"),
-        OTHER_FOLLOWER("another follower");
+        COORDINATOR("follower (JGroups coordinator)"),
+        OTHER_FOLLOWER("other follower");
 
         private final String label;
 
@@ -73,7 +73,7 @@ public final class NodeIsolationBenchmark {
             cluster.node(leader).pause();
             try {
                 Await.until(
-                        "another leader",
+                        "a new election to start",
                         Await.DEFAULT_TIMEOUT,
                         () -> cluster.probeLog().highestTerm() > term);
             } finally {
@@ -133,13 +133,13 @@ public final class NodeIsolationBenchmark {
                         BenchmarkCluster etcd =
                                 BenchmarkCluster.startEtcd(run, NamespaceBenchmarkCluster.clusterBuilder(size))) {
                     Map<String, NamespaceBenchmarkCluster> systems = new LinkedHashMap<>();
-                    systems.put("ours", new NamespaceBenchmarkCluster(fabric));
+                    systems.put("fabric", new NamespaceBenchmarkCluster(fabric));
                     systems.put("etcd", new NamespaceBenchmarkCluster(etcd));
                     benchmark.measure(systems, rounds);
                 }
             }
             benchmark.report(sizes);
-            BenchmarkRun.print("%.0f s in all", (System.nanoTime() - startNanos) / 1e9);
+            BenchmarkRun.print("Total time: %.0f s", (System.nanoTime() - startNanos) / 1e9);
         }
     }
 
@@ -164,7 +164,7 @@ public final class NodeIsolationBenchmark {
     private void recordSample(IsolationSample sample) {
         samples.add(sample);
         BenchmarkRun.print(
-                "round %2d  %d members  %-4s  %-32s  away %6.0f ms  back %6.0f ms  load %.1f%s",
+                "round %2d  %d members  %-6s  %-32s  isolated %6.0f ms  recovery %6.0f ms  load %.1f%s",
                 sample.round(),
                 sample.members(),
                 sample.system(),
@@ -172,7 +172,7 @@ public final class NodeIsolationBenchmark {
                 sample.isolatedGapMillis(),
                 sample.recoveryGapMillis(),
                 sample.loadAverage(),
-                sample.recovered() ? "" : "  NOT WELL AGAIN, started anew");
+                sample.recovered() ? "" : "  DID NOT RECOVER, restarting the cluster");
     }
 
     /** One isolate-and-heal cycle on one cluster. */
@@ -253,10 +253,10 @@ public final class NodeIsolationBenchmark {
 
     private void report(List<Integer> sizes) throws IOException {
         MarkdownTable table = new MarkdownTable(
-                "members", "pulled", "rounds", "ours: median s", "worst s", "etcd: median s", "worst s");
+                "members", "isolated", "rounds", "fabric median, s", "fabric max, s", "etcd median, s", "etcd max, s");
         for (int size : sizes) {
             for (VictimRole victim : VictimRole.values()) {
-                List<Double> fabric = gaps(size, victim, "ours");
+                List<Double> fabric = gaps(size, victim, "fabric");
                 List<Double> etcd = gaps(size, victim, "etcd");
                 table.addRow(
                         Integer.toString(size),
@@ -270,7 +270,7 @@ public final class NodeIsolationBenchmark {
         }
         run.printTable(table);
         BenchmarkRun.print(
-                "Longest time without an acknowledged write, from the pull until all had caught up. %s",
+                "Longest gap between acknowledged writes, from isolation until all members caught up. %s",
                 run.describeMachine());
         run.writeResults(new BenchmarkResult(run.describeMachine(), BenchmarkCluster.etcdVersion(), samples));
     }

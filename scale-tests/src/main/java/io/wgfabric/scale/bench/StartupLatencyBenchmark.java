@@ -63,7 +63,7 @@ public final class StartupLatencyBenchmark {
                         .start()
                         .waitFor()
                 != 0) {
-            throw new LabException("'fabric' cannot be started");
+            throw new LabException("cannot run the 'fabric' launcher");
         }
         int rounds = BenchmarkRun.intOption("rounds", 10);
         try (BenchmarkRun run = BenchmarkRun.begin("starts");
@@ -101,13 +101,12 @@ public final class StartupLatencyBenchmark {
         if (DockerSwarmNode.isAvailable()) {
             measureSwarm(rounds);
         }
-        MarkdownTable table =
-                new MarkdownTable("from process start to the first answer, ms", "median", "least", "worst");
-        addRow(table, "fabric peer join: token, addresses, certificate, tunnel", joinMillis);
-        addRow(table, "fabric peer run: the same peer, interface gone", restartMillis);
-        addRow(table, "nebula: certificate signed beforehand", nebulaMillis);
+        MarkdownTable table = new MarkdownTable("process start to first ping reply, ms", "median", "min", "max");
+        addRow(table, "fabric peer join (token, addresses, certificate, tunnel)", joinMillis);
+        addRow(table, "fabric peer run (restart after interface loss)", restartMillis);
+        addRow(table, "nebula (pre-signed certificate)", nebulaMillis);
         if (!swarmMillis.isEmpty()) {
-            addRow(table, "docker swarm join: a running engine, until its manager calls it ready", swarmMillis);
+            addRow(table, "docker swarm join (running engine, until reported ready)", swarmMillis);
         }
         run.printTable(table);
         BenchmarkRun.print("%s", run.describeMachine());

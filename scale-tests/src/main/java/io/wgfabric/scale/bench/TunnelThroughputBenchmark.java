@@ -25,7 +25,7 @@ import java.util.Map;
  */
 public final class TunnelThroughputBenchmark {
     private static final String FABRIC = "fabric";
-    private static final String MANUAL = "by hand";
+    private static final String MANUAL = "manual WireGuard";
 
     private static final String MANUAL_INTERFACE = "wgh0";
 
@@ -80,7 +80,7 @@ public final class TunnelThroughputBenchmark {
         for (int round = 0; round < fabricRates.size(); round++) {
             ratios.add(fabricRates.get(round) / manualRates.get(round));
         }
-        MarkdownTable table = new MarkdownTable("way", "median Mbit/s", "least", "most");
+        MarkdownTable table = new MarkdownTable("path", "median Mbit/s", "min", "max");
         rates.forEach((name, samples) -> table.addRow(
                 name,
                 formatMegabits(BenchmarkRun.median(samples)),
@@ -89,7 +89,8 @@ public final class TunnelThroughputBenchmark {
         double ratio = BenchmarkRun.median(ratios);
         run.printTable(table);
         BenchmarkRun.print(
-                "fabric / by hand: %.3f, the median of %d rounds. %s", ratio, ratios.size(), run.describeMachine());
+                "Throughput ratio fabric / manual WireGuard: %.3f (median of %d rounds). %s",
+                ratio, ratios.size(), run.describeMachine());
         run.writeResults(new BenchmarkResult(run.describeMachine(), seconds, rates, ratio));
     }
 

@@ -151,7 +151,8 @@ public final class UpstreamRaftMemberMain {
 
         @Override
         public CompletionStage<Void> addVoter(String member) {
-            return CompletableFuture.failedFuture(new UnsupportedOperationException("its members are configured"));
+            return CompletableFuture.failedFuture(new UnsupportedOperationException(
+                    "addVoter is not supported: the jgroups-raft members are statically configured"));
         }
     }
 }

@@ -91,7 +91,7 @@ public final class WriteProbeMain {
     }
 
     private void warmUp(MemberClient member) {
-        Await.until("a first write", Await.DEFAULT_TIMEOUT, () -> {
+        Await.until("the warm-up write to succeed", Await.DEFAULT_TIMEOUT, () -> {
             try {
                 member.put(value).get(Await.DEFAULT_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                 return true;
@@ -147,7 +147,7 @@ public final class WriteProbeMain {
         private final InetSocketAddress address;
         private final Executor connectExecutor = Executors.newSingleThreadExecutor();
         private CompletableFuture<BenchmarkRpcClient> client =
-                CompletableFuture.failedFuture(new IOException("not yet"));
+                CompletableFuture.failedFuture(new IOException("not connected yet"));
 
         FabricMemberClient(InetSocketAddress address) {
             this.address = address;

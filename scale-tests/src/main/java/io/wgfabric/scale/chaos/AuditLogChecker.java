@@ -56,7 +56,7 @@ final class AuditLogChecker {
                 fetch(members.get(random.nextInt(members.size())));
             } catch (RuntimeException e) {
                 if (!stopped) {
-                    recorder.recordViolation("the audit chain cannot be read: " + e);
+                    recorder.recordViolation("cannot read the audit log: " + e);
                 }
                 return;
             }
@@ -93,16 +93,16 @@ final class AuditLogChecker {
             previousHash = null;
         }
         if (previousHash != null && !AuditChain.verify(previousHash, entry)) {
-            recorder.recordViolation("the audit chain of " + host + " breaks at entry " + entry.number()
-                    + ": it does not follow from what others have shown before it");
+            recorder.recordViolation("audit log of " + host + " diverges at entry " + entry.number()
+                    + ": its hash does not follow from the entries fetched earlier");
         }
         lastEntryNumber = entry.number();
         lastHash = entry.hash();
         String request = requestKey(entry);
         String previousOutcome = outcomes.putIfAbsent(request, entry.outcome());
         if (previousOutcome != null) {
-            recorder.recordViolation(
-                    "decided twice: request " + request + ", " + previousOutcome + " and " + entry.outcome());
+            recorder.recordViolation("request " + request + " was committed twice, with outcomes " + previousOutcome
+                    + " and " + entry.outcome());
         }
         if (entry.action().equals("join-node") && entry.outcome().equals("accepted")) {
             joinsByToken.merge(entry.actor().id(), 1, Integer::sum);
@@ -145,7 +145,8 @@ final class AuditLogChecker {
             expectations.add(next);
         }
         if (!fetchFromAny(cluster.members(), timeout)) {
-            recorder.recordViolation("no manager shows a confirmed audit chain within " + timeout.toSeconds() + " s");
+            recorder.recordViolation(
+                    "no manager returned a quorum-confirmed audit log within " + timeout.toSeconds() + " s");
             return 0;
         }
         return compare(expectations);
@@ -174,10 +175,10 @@ final class AuditLogChecker {
             String actual = outcomes.get(kind + "/" + expected.request());
             if (actual == null && gaps == 0) {
                 missing++;
-                recorder.recordViolation("acknowledged and missing in the audit chain: " + expected);
+                recorder.recordViolation("acknowledged request is missing from the audit log: " + expected);
             } else if (actual != null && expected.outcome() != null && !actual.equals(expected.outcome())) {
-                recorder.recordViolation(
-                        "told " + expected.outcome() + " and decided " + actual + ": " + expected.request());
+                recorder.recordViolation("client received " + expected.outcome() + " but the audit log has " + actual
+                        + " for request " + expected.request());
             }
         }
         return missing;

@@ -99,7 +99,7 @@ final class ChaosCampaign implements AutoCloseable {
         cluster.bootstrap(managers);
         System.out.println(String.format(
                 Locale.ROOT,
-                "%s: %d managers serve after %.1f s; logs in %s",
+                "%s: %d managers ready after %.1f s; logs in %s",
                 name,
                 managers,
                 elapsedSeconds(),
@@ -112,7 +112,7 @@ final class ChaosCampaign implements AutoCloseable {
 
     /** Waits until the given total number of operations has been acknowledged. */
     void awaitAcknowledged(long count) {
-        Await.until(count + " operations are acknowledged", () -> recorder.ok.sum() >= count);
+        Await.until(count + " operations to be acknowledged", () -> recorder.ok.sum() >= count);
     }
 
     private void printProgress() {
@@ -124,7 +124,8 @@ final class ChaosCampaign implements AutoCloseable {
         String faults = activeFaults.get();
         System.out.println(String.format(
                 Locale.ROOT,
-                "%6.0f s  ok %d refused %d unknown %d (open %d) reads %d stale %d  leader %s of %d  outage %s%s",
+                "%6.0f s  ok %d rejected %d indeterminate %d (pending %d)"
+                        + " reads %d stale %d  leader %s of %d  outage %s%s",
                 elapsedSeconds(),
                 recorder.ok.sum(),
                 recorder.rejected.sum(),
@@ -135,7 +136,7 @@ final class ChaosCampaign implements AutoCloseable {
                 leader,
                 cluster.members().size(),
                 outages.describeLongest(),
-                faults.isEmpty() ? "" : "  now: " + faults));
+                faults.isEmpty() ? "" : "  active faults: " + faults));
     }
 
     double elapsedSeconds() {
@@ -155,7 +156,7 @@ final class ChaosCampaign implements AutoCloseable {
         finalChecker.checkState();
         for (FabricNode host : cluster.members()) {
             if (!auditChecker.fetchFromAny(List.of(host), RECOVERY_TIMEOUT)) {
-                recorder.recordViolation(host + " shows no confirmed audit chain");
+                recorder.recordViolation(host + " did not return a quorum-confirmed audit log");
             }
         }
         long managersWithSnapshot = cluster.members().stream()
@@ -167,7 +168,7 @@ final class ChaosCampaign implements AutoCloseable {
         putMetric("histories", finalChecker.checkHistories());
         if (auditChecker.gapCount() > 0) {
             recorder.recordViolation(
-                    "the audit chain was copied with " + auditChecker.gapCount() + " gaps: fewer requests a second");
+                    "the fetched audit log has " + auditChecker.gapCount() + " gaps; reduce the request rate");
         }
     }
 
@@ -204,8 +205,8 @@ final class ChaosCampaign implements AutoCloseable {
         System.out.println(json);
         TestFiles.write(summaryDirectory.resolve(name + ".json"), json + "\n");
         if (!violations.isEmpty()) {
-            throw new AssertionError(violations.size() + " violations, the first: " + violations.get(0) + "; logs in "
-                    + cluster.fabric.logDirectory() + ", seed " + seed);
+            throw new AssertionError("found " + violations.size() + " violations; first: " + violations.get(0)
+                    + "; logs in " + cluster.fabric.logDirectory() + ", seed " + seed);
         }
     }
 

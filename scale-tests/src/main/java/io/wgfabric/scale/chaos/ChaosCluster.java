@@ -53,7 +53,7 @@ final class ChaosCluster {
     void awaitServing(FabricNode host) {
         host.awaitReady();
         Await.until(
-                host + " answers",
+                host + " to pass its health check",
                 () -> fabric.restClient()
                                 .send(host, "GET", "/healthz", "-", null)
                                 .status()
@@ -68,7 +68,7 @@ final class ChaosCluster {
 
     /** Waits for a leader, then returns the leader or a follower. */
     FabricNode selectVictim(boolean selectLeader) {
-        FabricNode leader = Await.value("a leader", this::leader);
+        FabricNode leader = Await.value("a leader to be elected", this::leader);
         return members.stream()
                 .filter(member -> (member == leader) == selectLeader)
                 .findFirst()

@@ -61,7 +61,8 @@ final class ChaosScenarios {
             nemesis.start(campaign.outages);
             Await.sleep(duration);
             Await.until(
-                    "enough faults have begun", () -> nemesis.totalFaults() >= scaleToDuration(MIN_FAULTS, duration));
+                    "the minimum number of faults to be injected",
+                    () -> nemesis.totalFaults() >= scaleToDuration(MIN_FAULTS, duration));
             nemesis.stop();
             campaign.awaitAcknowledged(scaleToDuration(
                     managers > SMALL_CLUSTER_SIZE ? MIN_OPS_FIVE_MANAGERS : MIN_OPS_THREE_MANAGERS, duration));
@@ -69,7 +70,8 @@ final class ChaosScenarios {
             campaign.putMetric("managers", managers);
             campaign.putMetric("faults", nemesis.faultCounts());
             campaign.putMetric(
-                    "clocks", ClockSkewInjector.library().isPresent() ? "shifted" : "not shifted: no libfaketime");
+                    "clocks",
+                    ClockSkewInjector.library().isPresent() ? "shifted" : "not shifted: libfaketime is not installed");
             campaign.report();
         }
     }
@@ -109,7 +111,7 @@ final class ChaosScenarios {
                 campaign.workload.setPaused(false);
                 roundSeconds.add((System.nanoTime() - startNanos) / 1e9);
                 if (!campaign.recorder.violations().isEmpty()) {
-                    System.out.println("in round " + round);
+                    System.out.println("Violation found in round " + round);
                     break;
                 }
             }
@@ -172,11 +174,12 @@ final class ChaosScenarios {
                     .runChecked("ss", "-K", "-t", "state", "established")
                     .out();
             if (!closedSockets.contains(":7800")) {
-                campaign.recorder.recordViolation("this kernel closes no connections for ss -K: " + closedSockets);
+                campaign.recorder.recordViolation(
+                        "'ss -K' closed no Raft connection; the kernel may not support it: " + closedSockets);
             }
             Await.sleep(BLACKHOLE_DURATION);
             campaign.awaitAcknowledged(MIN_OPS_BLACKHOLE);
-            checkOutage(campaign, "could not be reached");
+            checkOutage(campaign, "a follower was blackholed");
             campaign.cluster.linkFaults.unblock(links);
             campaign.stopAndCheck();
             campaign.report();
@@ -196,7 +199,8 @@ final class ChaosScenarios {
                 Await.sleep(ISOLATION_DURATION);
                 String metric = onLeader ? "leaderPulledOutageSeconds" : "followerPulledOutageSeconds";
                 campaign.putMetric(
-                        metric, checkOutage(campaign, onLeader ? "led and vanished" : "followed and vanished"));
+                        metric,
+                        checkOutage(campaign, onLeader ? "the leader was isolated" : "a follower was isolated"));
                 campaign.cluster.linkFaults.setIsolated(victim.host(), false);
                 campaign.cluster.awaitServing(victim);
             }
@@ -210,8 +214,7 @@ final class ChaosScenarios {
         campaign.outages.finish();
         double outageSeconds = campaign.outages.longestSeconds();
         if (outageSeconds > MAX_OUTAGE_SECONDS) {
-            campaign.recorder.recordViolation(
-                    "for " + outageSeconds + " s nothing was decided while one of three " + condition);
+            campaign.recorder.recordViolation("no write was committed for " + outageSeconds + " s while " + condition);
         }
         return outageSeconds;
     }

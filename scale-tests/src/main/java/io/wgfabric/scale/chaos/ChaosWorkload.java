@@ -122,11 +122,11 @@ final class ChaosWorkload {
                         task.run();
                     } catch (LabException e) {
                         if (!stopped) {
-                            recorder.recordViolation("the test itself failed: " + e.getMessage());
+                            recorder.recordViolation("test harness error: " + e.getMessage());
                         }
                     } catch (RuntimeException e) {
                         e.printStackTrace(System.out);
-                        recorder.recordViolation("the test itself failed: " + e);
+                        recorder.recordViolation("test harness error: " + e);
                     }
                 },
                 name);
@@ -143,7 +143,7 @@ final class ChaosWorkload {
     /** Waits until every request has a response. The clients must be paused. */
     void awaitIdle(Duration timeout) {
         Await.until(
-                "all requests have an answer",
+                "all pending requests to complete",
                 timeout,
                 () -> activeClients.get() == 0 && pending.isEmpty() && !resolving);
     }
@@ -356,7 +356,7 @@ final class ChaosWorkload {
         long invoked = System.nanoTime();
         if (listOne(host, "tokens", token.id()) instanceof ApiResponse response && isConfirmed(response)) {
             long returned = System.nanoTime();
-            recorder.recordRead(minRevision, response.body().path("revision").asLong(0), "a list of tokens at " + host);
+            recorder.recordRead(minRevision, response.body().path("revision").asLong(0), "token list from " + host);
             recordTokenRead(token, response.body().path("items").path(0), invoked, returned);
         }
     }
@@ -381,7 +381,7 @@ final class ChaosWorkload {
         long invoked = System.nanoTime();
         if (listOne(host, "nodes", node.id()) instanceof ApiResponse response && isConfirmed(response)) {
             long returned = System.nanoTime();
-            recorder.recordRead(minRevision, response.body().path("revision").asLong(0), "a list of nodes at " + host);
+            recorder.recordRead(minRevision, response.body().path("revision").asLong(0), "node list from " + host);
             recordNodeRead(node, response.body().path("items").path(0), invoked, returned);
         }
     }
@@ -400,7 +400,8 @@ final class ChaosWorkload {
                     : NodeLifecycleModel.Response.READ_ACTIVE;
             String address = row.path("addresses").path(0).asString("");
             if (!address.equals(node.address())) {
-                recorder.recordViolation("node " + node.id() + " has " + address + " and was given " + node.address());
+                recorder.recordViolation(
+                        "node " + node.id() + " has address " + address + " but was assigned " + node.address());
             }
         }
         recorder.nodeHistories.add(
@@ -412,7 +413,7 @@ final class ChaosWorkload {
         if (apiClient.sendOnce(host, new ApiRequest("GET", "/v1/status", "-", null)) instanceof ApiResponse response
                 && isConfirmed(response)) {
             long revision = response.body().path("revision").asLong(0);
-            recorder.recordRead(minRevision, revision, "the status of " + host);
+            recorder.recordRead(minRevision, revision, "status of " + host);
             recorder.recordDigest(host.name(), response.body());
         }
     }
@@ -466,7 +467,8 @@ final class ChaosWorkload {
         for (PendingOperation unresolved = pending.poll(); unresolved != null; unresolved = pending.poll()) {
             recorder.indeterminate.increment();
             unresolved.operation().recordIndeterminate(recorder, unresolved.invoked());
-            recorder.recordViolation("no answer although all managers serve: " + unresolved.operation());
+            recorder.recordViolation(
+                    "request got no response although all managers are healthy: " + unresolved.operation());
         }
     }
 

@@ -18,7 +18,7 @@ final class DiskFaultNemesis {
     private static final Pattern READ_ONLY_MESSAGE = haltMessage("Read-only file system|Input/output error");
 
     private static Pattern haltMessage(String cause) {
-        return Pattern.compile("fabric: this manager stopped: .*(" + cause + ").*look at the disk.*fabric server run");
+        return Pattern.compile("fabric: this manager stopped: .*(" + cause + ").*check the disk.*fabric server run");
     }
 
     private final ChaosCampaign campaign;
@@ -36,12 +36,12 @@ final class DiskFaultNemesis {
      */
     String injectDiskFull(boolean onLeader) {
         FabricNode host = cluster.selectVictim(onLeader);
-        host.local().logEvent("the disk is full now");
+        host.local().logEvent("Injecting fault: disk full");
         DiskFaultInjector.fill(host.host());
         checkHalts(host, DISK_FULL_MESSAGE);
         DiskFaultInjector.freeSpace(host.host());
         restart(host);
-        return "full disk of " + (onLeader ? "the leader " : "a follower ") + host;
+        return "disk full on " + (onLeader ? "leader " : "follower ") + host;
     }
 
     /**
@@ -50,7 +50,7 @@ final class DiskFaultNemesis {
      */
     String injectDiskFailure(boolean onLeader) {
         FabricNode host = cluster.selectVictim(onLeader);
-        host.local().logEvent("the disk fails now");
+        host.local().logEvent("Injecting fault: disk failure");
         DiskFaultInjector.injectError(host.host());
         checkHalts(host, READ_ONLY_MESSAGE);
         DiskFaultInjector.setWritable(host.host(), false);
@@ -59,11 +59,12 @@ final class DiskFaultNemesis {
         boolean reportedCause = host.tailOutput(20).stream().anyMatch(line -> line.contains("Read-only file system"));
         if (status == 0 || !reportedCause) {
             campaign.recorder.recordViolation(
-                    host + " on a read-only disk ended with status " + status + " and said " + host.tailOutput(20));
+                    host + " should fail and report the read-only disk, but exited with status " + status
+                            + " and output " + host.tailOutput(20));
         }
         DiskFaultInjector.repair(host.host());
         restart(host);
-        return "failing disk of " + (onLeader ? "the leader " : "a follower ") + host;
+        return "disk failure on " + (onLeader ? "leader " : "follower ") + host;
     }
 
     private void checkHalts(FabricNode host, Pattern message) {
@@ -71,11 +72,12 @@ final class DiskFaultNemesis {
         List<String> output = host.tailOutput(20);
         if (status == 0
                 || output.stream().noneMatch(line -> message.matcher(line).find())) {
-            campaign.recorder.recordViolation(host + " ended with status " + status + " and said " + output);
+            campaign.recorder.recordViolation(host + " should halt and report the disk fault, but exited with status "
+                    + status + " and output " + output);
         }
         long acknowledgedBefore = campaign.recorder.ok.sum();
         Await.until(
-                "the others go on without " + host,
+                "writes to continue without " + host,
                 () -> campaign.recorder.ok.sum() >= acknowledgedBefore + MIN_WRITES_DURING_FAULT);
     }
 

@@ -48,19 +48,19 @@ final class FinalStateChecker {
         for (CreatedToken token : recorder.tokens.values()) {
             JsonNode row = tokens.get(token.id());
             if (row == null) {
-                recorder.recordViolation("acknowledged and missing: token " + token.id());
+                recorder.recordViolation("lost write: acknowledged token " + token.id() + " is missing");
                 continue;
             }
             workload.recordTokenRead(token, row, invoked, returned);
             int used = row.path("used").asInt(-1);
             if (used != auditChecker.joinCount(token.id()) || used > token.uses()) {
-                recorder.recordViolation("token " + token.id() + " of " + token.uses() + " uses counts " + used
-                        + ", and the audit chain has " + auditChecker.joinCount(token.id()) + " joins with it");
+                recorder.recordViolation("token " + token.id() + " allows " + token.uses() + " uses and reports " + used
+                        + " used, and the audit log has " + auditChecker.joinCount(token.id()) + " joins with it");
             }
         }
         checkNodes(nodes, invoked, returned);
         if (missing > 0) {
-            recorder.recordViolation(missing + " acknowledged requests are missing");
+            recorder.recordViolation(missing + " acknowledged requests are missing from the audit log");
         }
     }
 
@@ -75,12 +75,13 @@ final class FinalStateChecker {
             row.path("addresses").forEach(address -> {
                 String previousOwner = ownersByAddress.put(address.asString(""), id);
                 if (previousOwner != null) {
-                    recorder.recordViolation("address " + address + " belongs to " + previousOwner + " and to " + id);
+                    recorder.recordViolation(
+                            "address " + address + " is assigned to both " + previousOwner + " and " + id);
                 }
                 namesByAddress.put(address.asString(""), name);
             });
             if (row.path("role").asString("").equals("peer") && !recorder.nodes.containsKey(name)) {
-                recorder.recordViolation("a node that nobody was told of: " + row);
+                recorder.recordViolation("unexpected node whose join was never acknowledged: " + row);
             }
         });
         Set<String> fixedAddresses = new HashSet<>();
@@ -117,7 +118,7 @@ final class FinalStateChecker {
             }
             LockSupport.parkNanos(POLL_NANOS);
         }
-        recorder.recordViolation("the managers do not come to one revision: " + revisions);
+        recorder.recordViolation("managers did not converge on one revision: " + revisions);
     }
 
     /** Returns all items of a resource by ID, from a quorum-confirmed read. */
@@ -131,7 +132,7 @@ final class FinalStateChecker {
                 }
             }
         }
-        throw new LabException("no manager shows a confirmed list of " + resource);
+        throw new LabException("no manager returned a quorum-confirmed list of " + resource);
     }
 
     private boolean readAllPages(FabricNode host, String resource, Map<String, JsonNode> rows) {

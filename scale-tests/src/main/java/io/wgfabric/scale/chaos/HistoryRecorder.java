@@ -100,8 +100,8 @@ final class HistoryRecorder {
      */
     void recordRead(long minRevision, long revision, String source) {
         if (revision < minRevision) {
-            recordViolation("stale read: " + source + " shows revision " + revision + ", and " + minRevision
-                    + " had been shown before it was asked for");
+            recordViolation("stale read: " + source + " returned revision " + revision + ", but revision " + minRevision
+                    + " had already been read before it was invoked");
         }
         highestRevision.accumulateAndGet(revision, Math::max);
     }
@@ -121,8 +121,8 @@ final class HistoryRecorder {
     void recordDigest(String manager, long revision, String digest) {
         String previous = digestsByRevision.putIfAbsent(revision, digest);
         if (previous != null && !previous.equals(digest)) {
-            recordViolation("the digest of " + manager + " at revision " + revision + " is " + digest
-                    + ", another's was " + previous);
+            recordViolation("state digest mismatch at revision " + revision + ": " + manager + " has " + digest
+                    + ", another manager had " + previous);
         }
     }
 
@@ -134,7 +134,7 @@ final class HistoryRecorder {
     void recordJoin(AdmittedNode node) {
         AdmittedNode previous = nodes.putIfAbsent(node.name(), node);
         if (previous != null && !previous.equals(node)) {
-            recordViolation("one join, two nodes: " + previous + " and " + node);
+            recordViolation("one join created two nodes: " + previous + " and " + node);
         }
         String owner = nodeIdsByAddress.putIfAbsent(node.address(), node.id());
         if (owner != null && !owner.equals(node.id())) {

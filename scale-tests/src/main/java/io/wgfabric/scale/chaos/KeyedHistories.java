@@ -50,9 +50,9 @@ final class KeyedHistories<S, I, O> {
             operations += history.size();
             LinearizabilityResult<I, O> result = LinearizabilityChecker.check(model, history, MAX_MODEL_STEPS);
             if (result instanceof LinearizabilityResult.NotLinearizable<I, O> failure) {
-                onViolation.accept("not linearizable: " + kind + " " + entry.getKey() + "\n  possible up to: "
-                        + format(failure.order()) + "\n  then one of: " + format(failure.stuck()) + "\n  of: "
-                        + format(history));
+                onViolation.accept("not linearizable: " + kind + " " + entry.getKey() + "\n  linearizable prefix: "
+                        + format(failure.order()) + "\n  cannot linearize any of: " + format(failure.stuck())
+                        + "\n  full history: " + format(history));
             } else if (result instanceof LinearizabilityResult.Inconclusive<I, O>) {
                 inconclusive++;
             }

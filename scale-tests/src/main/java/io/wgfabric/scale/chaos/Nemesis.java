@@ -227,7 +227,7 @@ final class Nemesis {
     }
 
     private void runFault(ActiveFault fault, List<FabricNode> members, Random faultRandom) {
-        log("begin " + fault.type().label() + " " + fault.victims());
+        log("Injecting " + fault.type().label() + " on " + fault.victims());
         try {
             switch (fault.type()) {
                 case KILL, KILL_LEADER, KILL_MAJORITY -> injector.kill(fault.victims(), faultRandom);
@@ -248,15 +248,15 @@ final class Nemesis {
             }
         } catch (LabException e) {
             recorder.recordViolation(
-                    fault.type().label() + " " + fault.victims() + " cannot be healed: " + e.getMessage());
+                    "cannot heal fault " + fault.type().label() + " on " + fault.victims() + ": " + e.getMessage());
         } catch (RuntimeException e) {
             e.printStackTrace(System.out);
-            recorder.recordViolation("the test itself failed: " + e);
+            recorder.recordViolation("test harness error: " + e);
         } finally {
             activeFaults.remove(fault);
             releaseMembershipPermit(fault.type());
             updateQuorumHealth();
-            log("end " + fault.type().label() + " " + fault.victims());
+            log("Finished " + fault.type().label() + " on " + fault.victims());
         }
     }
 
@@ -270,7 +270,8 @@ final class Nemesis {
             TestFiles.deleteRecursively(host.host().dataDirectory());
             host.relaunch();
             if (host.machine().awaitExit() == 0) {
-                recorder.recordViolation(host + " started from an empty disk");
+                recorder.recordViolation(
+                        host + " exited successfully on an empty disk, but should have failed to start");
             }
             cluster.remove(host);
             host.wipe();
@@ -290,7 +291,7 @@ final class Nemesis {
         cluster.remove(host);
         int status = host.machine().awaitExit();
         if (status != 1) {
-            recorder.recordViolation(host + " was removed and ended with status " + status + "; see "
+            recorder.recordViolation("removed manager " + host + " exited with status " + status + " instead of 1; see "
                     + host.local().logFile());
         }
         host.wipe();

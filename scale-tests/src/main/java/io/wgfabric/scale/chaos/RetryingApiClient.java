@@ -84,7 +84,7 @@ final class RetryingApiClient {
         if (response.status() >= 500) {
             if (response.status() != 503) {
                 recorder.internalErrors.increment();
-                System.out.println("internal error: " + response.status() + " " + response.body());
+                System.out.println("Internal server error: " + response.status() + " " + response.body());
             }
             return new IndeterminateOutcome();
         }

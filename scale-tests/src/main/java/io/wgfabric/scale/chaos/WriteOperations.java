@@ -70,7 +70,7 @@ final class WriteOperations {
                         Operation.of(
                                 "create", invoked, returned, new JoinTokenModel.Create(uses), new JoinTokenModel.Ok()));
             } else if (!response.problemType().equals("address-taken") || address == null) {
-                recorder.recordViolation("a token was refused: " + response);
+                recorder.recordViolation("token creation was unexpectedly rejected: " + response);
             }
         }
 
@@ -148,7 +148,7 @@ final class WriteOperations {
         public void recordResponse(HistoryRecorder recorder, long invoked, long returned, ApiResponse response) {
             JoinTokenModel.Response tokenResponse = tokenResponse(response);
             if (tokenResponse == null) {
-                recorder.recordViolation("a join was refused: " + response);
+                recorder.recordViolation("join was unexpectedly rejected: " + response);
                 return;
             }
             recorder.tokenHistories.add(
@@ -187,7 +187,8 @@ final class WriteOperations {
             String address =
                     response.body().path("node").path("addresses").path(0).asString("");
             if (token.address() != null && !token.address().equals(address)) {
-                recorder.recordViolation("node " + id + " got " + address + " and its token says " + token.address());
+                recorder.recordViolation(
+                        "node " + id + " was assigned " + address + " but its token specifies " + token.address());
             }
             recorder.recordJoin(new AdmittedNode(requestId, id, address, token));
         }
@@ -238,7 +239,7 @@ final class WriteOperations {
         @Override
         public void recordResponse(HistoryRecorder recorder, long invoked, long returned, ApiResponse response) {
             if (!response.ok() && !response.problemType().equals("token-unknown")) {
-                recorder.recordViolation("a revocation was refused: " + response);
+                recorder.recordViolation("token revocation was unexpectedly rejected: " + response);
                 return;
             }
             recorder.tokenHistories.add(
@@ -272,7 +273,7 @@ final class WriteOperations {
                 case QUARANTINE -> new ApiRequest("POST", path + "/quarantine", requestId, Map.of("reason", "chaos"));
                 case RELEASE -> new ApiRequest("POST", path + "/release", requestId, null);
                 case REMOVE -> new ApiRequest("DELETE", path + "?keep-token=true", requestId, null);
-                default -> throw new IllegalStateException("no change: " + action);
+                default -> throw new IllegalStateException("not a node change: " + action);
             };
         }
 
@@ -315,7 +316,7 @@ final class WriteOperations {
             }
             NodeLifecycleModel.Response outcome = outcome(response);
             if (outcome == null) {
-                recorder.recordViolation("a change was refused: " + response);
+                recorder.recordViolation("node change was unexpectedly rejected: " + response);
                 return;
             }
             recorder.nodeHistories.add(node.name(), Operation.of(action.name(), invoked, returned, action, outcome));

@@ -30,7 +30,7 @@ final class DatagramTracker {
 
     synchronized void add(long sequence, long sentNanos, long nowNanos) {
         if (sequence < 0 || sequence > MAX_SEQUENCE) {
-            throw new IllegalArgumentException("a datagram numbered " + sequence);
+            throw new IllegalArgumentException("datagram sequence number out of range: " + sequence);
         }
         if (received > 0) {
             recordGap(sequence, nowNanos);

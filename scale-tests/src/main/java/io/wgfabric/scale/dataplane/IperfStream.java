@@ -68,7 +68,7 @@ final class IperfStream implements AutoCloseable {
 
     private void awaitOutput(String text, int occurrences) {
         Await.until(
-                "a TCP stream flows; see " + log,
+                "the iperf3 stream to start; see " + log,
                 () -> lines().stream().filter(line -> line.contains(text)).count() >= occurrences);
     }
 
@@ -104,7 +104,7 @@ final class IperfStream implements AutoCloseable {
         String describe() {
             return String.format(
                     Locale.ROOT,
-                    "%d intervals of 0.1 s, %.1f Mbit/s, least %.0f KB, %d without a byte",
+                    "%d intervals of 0.1 s, %.1f Mbit/s, min %.0f KB, %d empty",
                     bytes.size(),
                     megabitsPerSecond(),
                     minBytes() / 1e3,

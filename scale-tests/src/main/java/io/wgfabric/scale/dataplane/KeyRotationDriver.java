@@ -47,7 +47,7 @@ final class KeyRotationDriver {
     /** Waits until all the nodes have finished rotating and have new keys in both interface slots. */
     Duration awaitCompletion(Map<FabricNode, Set<String>> oldKeys) {
         return Await.until(
-                "the rotation of " + oldKeys.keySet() + " ends",
+                "the key rotation of " + oldKeys.keySet() + " to complete",
                 () -> oldKeys.entrySet().stream().allMatch(entry -> {
                     JsonNode nodeJson = fetchNode(entry.getKey());
                     return isIdle(nodeJson) && hasNewKeys(nodeJson, entry.getValue());
@@ -57,7 +57,7 @@ final class KeyRotationDriver {
     /** Waits until each node has had new keys in both interface slots, even if it is rotating again by then. */
     Duration awaitNewKeys(List<FabricNode> nodes) {
         Map<FabricNode, Set<String>> pending = currentKeys(nodes);
-        return Await.until("new keys of " + nodes, Await.DEFAULT_TIMEOUT.multipliedBy(nodes.size()), () -> {
+        return Await.until("new keys on " + nodes, Await.DEFAULT_TIMEOUT.multipliedBy(nodes.size()), () -> {
             pending.entrySet().removeIf(entry -> hasNewKeys(fetchNode(entry.getKey()), entry.getValue()));
             return pending.isEmpty();
         });

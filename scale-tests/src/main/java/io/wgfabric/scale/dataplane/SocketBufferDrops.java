@@ -49,6 +49,6 @@ record SocketBufferDrops(Map<String, Long> byNode) {
                 .filter(entry -> entry.getValue() > 0)
                 .map(entry -> entry.getKey() + " " + entry.getValue())
                 .collect(Collectors.joining(", "));
-        return "full socket buffers: " + (nodes.isEmpty() ? "none" : nodes);
+        return "socket buffer drops: " + (nodes.isEmpty() ? "none" : nodes);
     }
 }

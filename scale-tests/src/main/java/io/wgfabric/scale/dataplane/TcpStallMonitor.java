@@ -27,7 +27,7 @@ final class TcpStallMonitor implements AutoCloseable {
         out = new BufferedReader(new InputStreamReader(receiver.getInputStream(), StandardCharsets.UTF_8));
         in = new BufferedWriter(new OutputStreamWriter(receiver.getOutputStream(), StandardCharsets.UTF_8));
         if (!"ready".equals(out.readLine())) {
-            throw new IOException("the receiver does not begin");
+            throw new IOException("TCP probe receiver failed to start");
         }
         List<String> command = new ArrayList<>(baseCommand);
         command.add(to.v4().toString());
@@ -38,7 +38,7 @@ final class TcpStallMonitor implements AutoCloseable {
         try {
             return new TcpStallMonitor(fabric, from, to);
         } catch (IOException e) {
-            throw new LabException("no TCP connection: " + e.getMessage(), e);
+            throw new LabException("cannot start the TCP probe: " + e.getMessage(), e);
         }
     }
 
@@ -47,7 +47,7 @@ final class TcpStallMonitor implements AutoCloseable {
         in.flush();
         String line = out.readLine();
         if (line == null) {
-            throw new IOException("the receiver has ended");
+            throw new IOException("TCP probe receiver exited unexpectedly");
         }
         return Double.parseDouble(line);
     }
@@ -62,7 +62,7 @@ final class TcpStallMonitor implements AutoCloseable {
         try {
             return queryMaxStall();
         } catch (IOException e) {
-            throw new LabException("the TCP connection is lost: " + e.getMessage(), e);
+            throw new LabException("cannot query the TCP probe: " + e.getMessage(), e);
         }
     }
 

@@ -86,7 +86,7 @@ final class TcpStallProbeMain {
                 recordArrival();
             }
         } catch (IOException e) {
-            System.err.println("the connection broke: " + e.getMessage());
+            System.err.println("TCP connection failed: " + e.getMessage());
         }
     }
 }

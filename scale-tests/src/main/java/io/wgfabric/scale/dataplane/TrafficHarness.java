@@ -76,13 +76,13 @@ final class TrafficHarness {
             for (UdpFlow flow : flows) {
                 boolean included = excludedNodes.stream().noneMatch(flow::involves);
                 if (included && flow.lost() > drops.count(flow.to())) {
-                    violations.add(flow.from() + " → " + flow.to() + ": " + flow.lost() + " lost "
-                            + flow.receiveStats().missing() + ", silences "
+                    violations.add(flow.from() + " → " + flow.to() + ": lost " + flow.lost() + " datagrams "
+                            + flow.receiveStats().missing() + ", gaps "
                             + flow.receiveStats().silences());
                 }
             }
             if (stallMillis >= HANDSHAKE_RETRY_MILLIS) {
-                violations.add("TCP was interrupted for " + stallMillis + " ms");
+                violations.add("TCP stalled for " + stallMillis + " ms");
             }
             return violations;
         }
@@ -103,11 +103,11 @@ final class TrafficHarness {
             return UdpTrafficDriver.table(flows)
                     + String.format(
                             Locale.ROOT,
-                            "TCP's longest stall: %.0f ms; undisturbed %.0f ms%n",
+                            "Longest TCP stall: %.0f ms; control period: %.0f ms%n",
                             stallMillis,
                             controlStallMillis)
-                    + "iperf3 during:      " + during.describe() + "\niperf3 undisturbed: " + control.describe() + "\n"
-                    + drops;
+                    + "iperf3 during action:  " + during.describe() + "\niperf3 control period: " + control.describe()
+                    + "\n" + drops;
         }
     }
 
@@ -135,7 +135,7 @@ final class TrafficHarness {
             double stall = stalls.maxStallMillis();
             long maxControlIntervals = MAX_CONTROL_PERIOD.dividedBy(IperfStream.INTERVAL);
             int controlEnd = actionEnd + (int) Math.min(maxControlIntervals, actionEnd - actionStart);
-            Await.until("TCP goes on", () -> tcp.intervalCount() >= controlEnd);
+            Await.until("iperf3 to complete the control period", () -> tcp.intervalCount() >= controlEnd);
             double controlStall = stalls.maxStallMillis();
             List<UdpFlow> flows = udp.stop();
             TrafficResult result = new TrafficResult(

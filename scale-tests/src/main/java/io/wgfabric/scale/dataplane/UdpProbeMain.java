@@ -162,7 +162,7 @@ final class UdpProbeMain {
             try {
                 channel.receive(datagram);
             } catch (IOException e) {
-                System.err.println("cannot listen: " + e.getMessage());
+                System.err.println("cannot receive datagrams: " + e.getMessage());
                 return;
             }
             datagram.flip();

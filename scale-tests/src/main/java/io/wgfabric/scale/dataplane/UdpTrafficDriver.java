@@ -99,7 +99,7 @@ final class UdpTrafficDriver implements AutoCloseable {
         ProbeStats readStats() throws IOException {
             String line = out.readLine();
             if (line == null) {
-                throw new IOException("the program at the other end of the line has ended");
+                throw new IOException("UDP probe process exited unexpectedly");
             }
             return Json.mapper().readValue(line, ProbeStats.class);
         }
@@ -125,7 +125,7 @@ final class UdpTrafficDriver implements AutoCloseable {
             return driver;
         } catch (IOException e) {
             driver.close();
-            throw new LabException("no conversation can begin: " + e.getMessage(), e);
+            throw new LabException("cannot start the UDP probes: " + e.getMessage(), e);
         }
     }
 
@@ -166,7 +166,7 @@ final class UdpTrafficDriver implements AutoCloseable {
             sendCommand(command);
             return toFlows(readStats());
         } catch (IOException e) {
-            throw new LabException("a conversation is lost: " + e.getMessage(), e);
+            throw new LabException("cannot query the UDP probes: " + e.getMessage(), e);
         }
     }
 
@@ -187,7 +187,7 @@ final class UdpTrafficDriver implements AutoCloseable {
                 return elapsed;
             }
             if (elapsed.compareTo(timeout) > 0) {
-                throw new LabException("nothing comes after " + timeout.toSeconds() + " s: " + stalled);
+                throw new LabException("no datagram arrived within " + timeout.toSeconds() + " s on flows " + stalled);
             }
             LockSupport.parkNanos(POLL_NANOS);
         }
@@ -232,15 +232,15 @@ final class UdpTrafficDriver implements AutoCloseable {
 
     static String table(List<UdpFlow> flows) {
         MarkdownTable table = new MarkdownTable(
-                "direction",
+                "flow",
                 "sent",
                 "received",
                 "lost",
-                "twice",
-                "overtaken",
-                "longest gap ms",
-                "longest delay ms",
-                "sender's longest pause ms");
+                "duplicates",
+                "reordered",
+                "max gap, ms",
+                "max delay, ms",
+                "max sender pause, ms");
         for (UdpFlow entry : flows) {
             table.addRow(
                     name(entry),

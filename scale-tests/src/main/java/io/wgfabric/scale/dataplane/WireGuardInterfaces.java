@@ -95,10 +95,10 @@ final class WireGuardInterfaces {
             if (socket.endsWith(NAMES.get(1) + ".sock")) {
                 return Set.of();
             }
-            throw new LabException("no answer from " + socket + ": " + e.getMessage(), e);
+            throw new LabException("cannot query WireGuard socket " + socket + ": " + e.getMessage(), e);
         }
         if (!response.toString().contains("errno=0")) {
-            throw new LabException(socket + " answers with an error");
+            throw new LabException("WireGuard socket " + socket + " returned an error");
         }
         return response.toString()
                 .lines()
@@ -114,6 +114,8 @@ final class WireGuardInterfaces {
                 .filter(candidate -> candidate.info().command().orElse("").endsWith("wireguard-go"))
                 .forEach(ProcessHandle::destroyForcibly);
         node.run("ip", "link", "delete", FabricNode.INTERFACE);
-        Await.until("the interfaces of " + node + " go", () -> node.publicKey().isEmpty());
+        Await.until(
+                "the WireGuard interfaces of " + node + " to disappear",
+                () -> node.publicKey().isEmpty());
     }
 }

@@ -44,7 +44,7 @@ final class HtmlBuilder {
 
     private void appendStartTag(String tag, Object... attributes) {
         if (attributes.length % 2 != 0) {
-            throw new IllegalArgumentException("attributes are names and values in turn");
+            throw new IllegalArgumentException("attributes must be name-value pairs");
         }
         html.append('<').append(tag);
         for (int i = 0; i < attributes.length; i += 2) {
@@ -88,7 +88,7 @@ final class HtmlBuilder {
     @Override
     public String toString() {
         if (!openTags.isEmpty()) {
-            throw new IllegalStateException("<" + openTags.peek() + "> is still open");
+            throw new IllegalStateException("unclosed element <" + openTags.peek() + ">");
         }
         return html.toString();
     }

@@ -57,7 +57,7 @@ final class HtmlReportRenderer {
         out.textElement("h1", report.title());
         out.textElement(
                 "p",
-                report.startTime() + " · ran "
+                report.startTime() + " · duration "
                         + NumberFormats.format(report.duration().toNanos() / 1e9) + " s");
         out.open("div", "class", "tiles");
         for (ReportEntry entry : report.headlines()) {
@@ -74,7 +74,7 @@ final class HtmlReportRenderer {
         if (report.events().isEmpty()) {
             return;
         }
-        append(new HtmlBuilder().textElement("h2", "Time line"));
+        append(new HtmlBuilder().textElement("h2", "Timeline"));
         HtmlBuilder legend = new HtmlBuilder().open("div", "class", "legend");
         List<NodeEvent.EventType> kinds = TimelinePlot.milestoneTypes(report);
         for (int i = 0; i < kinds.size(); i++) {
@@ -83,14 +83,14 @@ final class HtmlReportRenderer {
                     NumberFormats.format(steps.get(steps.size() - 1).seconds());
             legend.open("span")
                     .textElement("i", "", "class", "c" + i)
-                    .text(kinds.get(i).label() + ": " + NumberFormats.format(steps.size()) + ", the last at "
-                            + lastSeconds + " s")
+                    .text(kinds.get(i).label() + ": " + NumberFormats.format(steps.size()) + ", last at " + lastSeconds
+                            + " s")
                     .close();
         }
         appendCard(legend.close() + TimelinePlot.render(report));
         List<NodeEvent> markers = report.markers();
         if (!markers.isEmpty()) {
-            HtmlTableBuilder table = new HtmlTableBuilder("at", "node", "what");
+            HtmlTableBuilder table = new HtmlTableBuilder("time", "node", "event");
             markers.stream()
                     .limit(MAX_MARKERS)
                     .forEach(marker -> table.addRow(
@@ -117,7 +117,7 @@ final class HtmlReportRenderer {
         report.series().forEach((name, histogram) -> {
             HtmlBuilder title = new HtmlBuilder()
                     .textElement("h3", name)
-                    .textElement("p", NumberFormats.format((double) histogram.getTotalCount()) + " values");
+                    .textElement("p", NumberFormats.format((double) histogram.getTotalCount()) + " samples");
             appendCard(title + PercentilePlot.render(name, histogram));
         });
         body.append("</div>\n");
@@ -141,7 +141,7 @@ final class HtmlReportRenderer {
         int plotId = 0;
         for (Map.Entry<String, ReachabilityMatrix> entry : report.reachability().entrySet()) {
             ReachabilityMatrix matrix = entry.getValue();
-            append(new HtmlBuilder().textElement("h2", "Who reaches whom " + entry.getKey()));
+            append(new HtmlBuilder().textElement("h2", "Reachability " + entry.getKey()));
             HtmlBuilder summary = new HtmlBuilder();
             boolean allReachable = matrix.failureCount() == 0;
             summary.open("p", "class", allReachable ? "passed" : "failed")
@@ -151,10 +151,12 @@ final class HtmlReportRenderer {
                             + matrix.names().size() + " nodes")
                     .close();
             summary.open("div", "class", "legend");
-            appendLegendItem(summary, "good", "answers");
-            appendLegendItem(summary, "bad", "does not");
-            appendLegendItem(summary, "self", "itself");
-            summary.open("span").text("a row asks, a column answers").close();
+            appendLegendItem(summary, "good", "reachable");
+            appendLegendItem(summary, "bad", "unreachable");
+            appendLegendItem(summary, "self", "same node");
+            summary.open("span")
+                    .text("rows are sources, columns are destinations")
+                    .close();
             summary.close();
             plotId++;
             appendCard(summary
@@ -185,10 +187,11 @@ final class HtmlReportRenderer {
             String shown = String.join(", ", names.subList(0, Math.min(MAX_FAILED_NAMES, names.size())));
             int hidden = names.size() - MAX_FAILED_NAMES;
             String suffix = hidden > 0 ? " and " + hidden + " more" : "";
-            out.textElement("p", matrix.names().get(row) + " does not reach " + shown + suffix);
+            out.textElement("p", matrix.names().get(row) + " cannot reach " + shown + suffix);
         }
         if (rows.size() > MAX_FAILED_ROWS) {
-            out.textElement("p", "and " + (rows.size() - MAX_FAILED_ROWS) + " more nodes do not reach all");
+            out.textElement(
+                    "p", "and " + (rows.size() - MAX_FAILED_ROWS) + " more nodes with unreachable destinations");
         }
         return out.toString();
     }
@@ -201,7 +204,7 @@ final class HtmlReportRenderer {
         if (groups.isEmpty()) {
             return;
         }
-        append(new HtmlBuilder().textElement("h2", "Facts"));
+        append(new HtmlBuilder().textElement("h2", "Details"));
         body.append("<div class=\"facts\">\n");
         groups.forEach((name, entries) -> {
             HtmlTableBuilder table = new HtmlTableBuilder();

@@ -43,7 +43,7 @@ final class HtmlTableBuilder {
     }
 
     private static boolean isTextColumn(String heading) {
-        return heading.equals("node") || heading.equals("what");
+        return heading.equals("node") || heading.equals("event");
     }
 
     String build() {

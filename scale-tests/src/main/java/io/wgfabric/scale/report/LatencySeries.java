@@ -26,7 +26,7 @@ public final class LatencySeries {
      */
     public void record(Duration duration) {
         if (duration.isNegative() || duration.compareTo(MAX_LATENCY) > 0) {
-            throw new IllegalArgumentException("a latency of '" + name + "' lies between 0 and a day");
+            throw new IllegalArgumentException("latency of '" + name + "' must be between 0 and 1 day");
         }
         histogram.recordValue(duration.toNanos() / 1_000);
     }

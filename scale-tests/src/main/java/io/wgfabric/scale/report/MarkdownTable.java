@@ -16,7 +16,8 @@ public final class MarkdownTable {
 
     public void addRow(Object... cells) {
         if (cells.length != rows.get(0).size()) {
-            throw new IllegalArgumentException("a row has " + rows.get(0).size() + " cells, not " + cells.length);
+            throw new IllegalArgumentException(
+                    "row must have " + rows.get(0).size() + " cells, but has " + cells.length);
         }
         rows.add(Stream.of(cells)
                 .map(cell -> cell instanceof Duration duration ? Durations.format(duration) : cell.toString())

@@ -18,9 +18,9 @@ public record NodeEvent(Duration elapsed, EventType type, String node) {
         JOINED("joined", true),
         FIRST_HANDSHAKE("first handshake", true),
         FIRST_PING("first ping", true),
-        KNOWN_TO_ALL("known to all", true),
+        KNOWN_TO_ALL("known to all nodes", true),
         KILLED("killed", false),
-        RESTARTED("started again", false),
+        RESTARTED("restarted", false),
         ROTATED("keys rotated", false),
         REVOKED("revoked", false),
         CHANGED("changed", false);

@@ -28,7 +28,7 @@ final class PercentilePlot {
         NumberFormats.DisplayTimeUnit unit = NumberFormats.DisplayTimeUnit.of(maxMicros);
         PlotAxis axis = PlotAxis.covering(maxMicros / unit.micros(), MAX_Y_TICKS);
         double maxNines = Math.max(1, Math.log10(Math.max(1.0, (double) histogram.getTotalCount())));
-        HtmlBuilder out = PlotArea.openSvg(WIDTH, HEIGHT, "latency of " + name + " over percentiles");
+        HtmlBuilder out = PlotArea.openSvg(WIDTH, HEIGHT, "latency of " + name + " by percentile");
         PLOT_AREA.drawYAxis(out, axis);
         out.textElement(
                 "text", unit.symbol(), "class", "tick end", "x", PLOT_AREA.left() - 8, "y", PLOT_AREA.top() - 10);

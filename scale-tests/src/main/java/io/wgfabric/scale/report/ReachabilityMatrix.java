@@ -21,7 +21,7 @@ public record ReachabilityMatrix(List<String> names, List<BitSet> unreachable) {
         private Builder(List<String> names) {
             for (String name : names) {
                 if (index.put(name, unreachable.size()) != null) {
-                    throw new IllegalArgumentException("two nodes of a matrix have one name");
+                    throw new IllegalArgumentException("node names must be unique");
                 }
                 unreachable.add(new BitSet(names.size()));
             }
@@ -32,7 +32,7 @@ public record ReachabilityMatrix(List<String> names, List<BitSet> unreachable) {
             int source = indexOf(from);
             int target = indexOf(to);
             if (source == target) {
-                throw new IllegalArgumentException("a node does not ask itself");
+                throw new IllegalArgumentException("source and destination must be different nodes");
             }
             unreachable.get(source).set(target);
             return this;
@@ -41,7 +41,7 @@ public record ReachabilityMatrix(List<String> names, List<BitSet> unreachable) {
         private int indexOf(String name) {
             Integer position = index.get(name);
             if (position == null) {
-                throw new IllegalArgumentException("no node of the matrix has that name");
+                throw new IllegalArgumentException("node not found in the reachability matrix");
             }
             return position;
         }

@@ -48,8 +48,8 @@ final class ReachabilityPlot {
 
     private String draw() {
         double side = margin + nodeCount * cellSize + 8;
-        HtmlBuilder out =
-                PlotArea.openSvg(side, side, matrix.failureCount() + " of " + matrix.pairCount() + " pairs fail");
+        HtmlBuilder out = PlotArea.openSvg(
+                side, side, matrix.failureCount() + " of " + matrix.pairCount() + " pairs are unreachable");
         out.open("defs");
         definePattern(out, "good");
         definePattern(out, "bad");

@@ -14,7 +14,7 @@ final class SystemInfo {
     static List<ReportEntry> entries() {
         OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         return List.of(
-                ReportEntry.of(GROUP, "processors", Runtime.getRuntime().availableProcessors(), ""),
+                ReportEntry.of(GROUP, "CPUs", Runtime.getRuntime().availableProcessors(), ""),
                 ReportEntry.of(GROUP, "memory", system.getTotalMemorySize() / GIB, "GiB"),
                 ReportEntry.of(GROUP, "system", system.getName() + " " + system.getVersion() + " " + system.getArch()),
                 ReportEntry.of(GROUP, "Java", Runtime.version().toString()));

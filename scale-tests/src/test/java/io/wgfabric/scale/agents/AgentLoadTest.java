@@ -45,7 +45,7 @@ final class AgentLoadTest {
     private final int agentCount = Integer.getInteger("fabric.agents", 100);
     private final int changeCount = Integer.getInteger("fabric.changes", 30);
     private final LoadTestReport report =
-            new LoadTestReport(MANAGERS + " managers and " + agentCount + " light agents");
+            new LoadTestReport(MANAGERS + " managers and " + agentCount + " simulated agents");
 
     /** Installs native cryptography, as managers do, so that this process leaves more CPU time to them. */
     @BeforeAll
@@ -74,16 +74,13 @@ final class AgentLoadTest {
             CpuSample idleCpu = measureIdle(fleet, cluster);
             report.addEntry(
                     "all managers",
-                    "processor time of a change, for each watcher",
+                    "CPU time per change and watcher",
                     activeCpu.excessOver(idleCpu).toNanos() / 1e3 / changeCount / agentCount,
                     "µs");
             reportHeap(cluster, "with agents");
             killAndRestart(
-                    fleet,
-                    cluster,
-                    "the leader is killed",
-                    List.of(cluster.managers().indexOf(cluster.leader())));
-            killAndRestart(fleet, cluster, "all managers are killed", List.of(0, 1, 2));
+                    fleet, cluster, "leader crash", List.of(cluster.managers().indexOf(cluster.leader())));
+            killAndRestart(fleet, cluster, "crash of all managers", List.of(0, 1, 2));
             reportCounters(fleet);
         }
     }
@@ -91,8 +88,8 @@ final class AgentLoadTest {
     private void join(SimulatedAgentFleet fleet, String token) throws InterruptedException {
         Duration elapsed = fleet.join(agentCount, token, Integer.getInteger("fabric.joining", 16), JOIN_TIMEOUT);
         report.addHeadline("agents joined", agentCount, "");
-        report.addHeadline("joins a second", agentCount / seconds(elapsed), "/s");
-        report.addHeadline("until the last had joined", seconds(elapsed), "s");
+        report.addHeadline("joins per second", agentCount / seconds(elapsed), "/s");
+        report.addHeadline("time until all agents joined", seconds(elapsed), "s");
         Set<Address> addresses = new TreeSet<>();
         fleet.agents()
                 .forEach(agent -> addresses.addAll(agent.joinedNode().node().addresses()));
@@ -119,8 +116,8 @@ final class AgentLoadTest {
     /** Makes changes through each manager in turn, waiting for every agent to receive one before making the next. */
     private CpuSample publishChanges(SimulatedAgentFleet fleet, FabricCluster cluster) throws IOException {
         List<String> apis = cluster.apiAddresses();
-        LatencySeries acknowledged = report.series("change: acknowledged");
-        LatencySeries propagation = report.series("change: from asking to each agent");
+        LatencySeries acknowledged = report.series("change: request to acknowledgment");
+        LatencySeries propagation = report.series("change: request to delivery at each agent");
         List<ProcessHandle> processes = processes(cluster);
         List<ResourceUsage> before = ResourceUsage.of(processes);
         long start = System.nanoTime();
@@ -170,10 +167,13 @@ final class AgentLoadTest {
         for (int i = 0; i < processes.size(); i++) {
             String name = i < MANAGERS ? "m" + (i + 1) : "all agents";
             report.addEntry(
-                    name, "CPU at rest, of one processor", after.get(i).cpuPercentSince(before.get(i), elapsed), "%");
+                    name, "idle CPU usage, of one CPU", after.get(i).cpuPercentSince(before.get(i), elapsed), "%");
             report.addEntry(name, "resident memory", after.get(i).residentMib(), "MiB");
         }
-        assertEquals(openedBefore, fleet.counters().streamAttempts.sum(), "streams that broke while nothing happened");
+        assertEquals(
+                openedBefore,
+                fleet.counters().streamAttempts.sum(),
+                "watch streams must stay open while the cluster is idle");
         return CpuSample.since(before, after, start);
     }
 
@@ -195,17 +195,19 @@ final class AgentLoadTest {
                 .filter(index -> killed.size() == MANAGERS || !killed.contains(index))
                 .mapToObj(apis::get)
                 .toList();
-        fleet.changeEndpoints(reachableApis, report.series("change: acknowledged after " + scenario));
-        LatencySeries series = report.series(scenario + ": until each agent has heard of a change");
+        fleet.changeEndpoints(reachableApis, report.series("change: request to acknowledgment after " + scenario));
+        LatencySeries series = report.series(scenario + ": time until each agent receives a change");
         long staleAgents = fleet.awaitPropagation(series, start, PROPAGATION_TIMEOUT);
         report.addHeadline(
-                scenario + ": all have heard of a change", seconds(Duration.ofNanos(System.nanoTime() - start)), "s");
+                scenario + ": time until all agents receive a change",
+                seconds(Duration.ofNanos(System.nanoTime() - start)),
+                "s");
         report.addEntry(
                 scenario,
                 "streams opened",
                 (double) fleet.counters().streamAttempts.sum() - openedBefore,
                 "");
-        assertEquals(0, staleAgents, "agents that have not heard of a change");
+        assertEquals(0, staleAgents, "agents that did not receive the change");
         cluster.managers().forEach(FabricNode::awaitReady);
         cluster.awaitConsistentState();
     }
@@ -214,16 +216,16 @@ final class AgentLoadTest {
         AgentCounters counts = fleet.counters();
         String group = "all agents";
         report.addEntry(group, "streams opened", (double) counts.streamAttempts.sum(), "");
-        report.addEntry(group, "streams refused", (double) counts.rejectedStreams.sum(), "");
-        report.addEntry(group, "streams that fell silent", (double) counts.streamTimeouts.sum(), "");
-        report.addEntry(group, "deltas heard", (double) counts.deltas.sum(), "");
-        report.addEntry(group, "full configurations heard", (double) counts.fullNetmaps.sum(), "");
-        report.addEntry(group, "text heard", counts.receivedChars.sum() / 1e6, "MB");
-        report.addEntry(group, "heartbeats taken", (double) counts.heartbeats.sum(), "");
+        report.addEntry(group, "streams rejected", (double) counts.rejectedStreams.sum(), "");
+        report.addEntry(group, "streams timed out", (double) counts.streamTimeouts.sum(), "");
+        report.addEntry(group, "deltas received", (double) counts.deltas.sum(), "");
+        report.addEntry(group, "full netmaps received", (double) counts.fullNetmaps.sum(), "");
+        report.addEntry(group, "data received", counts.receivedChars.sum() / 1e6, "MB");
+        report.addEntry(group, "heartbeats accepted", (double) counts.heartbeats.sum(), "");
         report.addEntry(group, "heartbeats lost", (double) counts.failedHeartbeats.sum(), "");
-        report.addEntry(group, "gaps, of those that verify", (double) counts.deltaGaps.sum(), "");
-        assertEquals(0, counts.verificationFailures.sum(), "lines that were not to be believed");
-        assertEquals(0, counts.removalNotices.sum(), "nodes that were told to be no member");
+        report.addEntry(group, "delta gaps at verifying agents", (double) counts.deltaGaps.sum(), "");
+        assertEquals(0, counts.verificationFailures.sum(), "netmap updates that failed verification");
+        assertEquals(0, counts.removalNotices.sum(), "agents wrongly reported as removed");
     }
 
     private static double seconds(Duration duration) {

@@ -54,33 +54,33 @@ final class DosAttackImpactTest {
     void noAttackerBlocksLegitimateClients() throws Exception {
         MarkdownTable table = new MarkdownTable(
                 "attacker",
-                "connections made, held",
-                "his requests",
-                "largest manager",
-                "of 1,000 requests answered",
-                "median, worst",
-                "10 joins: worst",
-                "rotation of a key",
-                "audit chain");
+                "connections opened, held",
+                "attacker requests",
+                "max manager memory",
+                "successful requests of 1,000",
+                "median, max latency",
+                "max latency of 10 joins",
+                "key rotation",
+                "audit log");
         try (FabricCluster cluster = FabricCluster.of(3, 0)
                 .withEngine(FabricCluster.Engine.PROCESS)
                 .withJvmOptions(DosAttack.managerJvmOptions("256m"))
                 .start()) {
             // Warm up the JVMs, so that the first row is comparable with the others.
             measure(cluster, "start");
-            runAttack(table, cluster, "nobody", new DosAttack.AttackConfig(0, 1, false, false));
+            runAttack(table, cluster, "none", new DosAttack.AttackConfig(0, 1, false, false));
             runAttack(
                     table,
                     cluster,
-                    "strangers, one address",
+                    "anonymous, one address",
                     new DosAttack.AttackConfig(ANONYMOUS_CONNECTIONS, 1, false, false));
             runAttack(
                     table,
                     cluster,
-                    "strangers, four addresses",
+                    "anonymous, four addresses",
                     new DosAttack.AttackConfig(ANONYMOUS_CONNECTIONS, 4, false, false));
-            runAttack(table, cluster, "a peer", new DosAttack.AttackConfig(0, 1, true, false));
-            runAttack(table, cluster, "an operator", new DosAttack.AttackConfig(0, 1, false, true));
+            runAttack(table, cluster, "malicious peer", new DosAttack.AttackConfig(0, 1, true, false));
+            runAttack(table, cluster, "malicious operator", new DosAttack.AttackConfig(0, 1, false, true));
         }
         System.out.println(table);
         Path outputDirectory = Files.createDirectories(Path.of("target", "siege"));
@@ -93,11 +93,11 @@ final class DosAttackImpactTest {
         try (DosAttack attack =
                 DosAttack.start(directory.resolve(attacker.replaceAll("\\W", "")), cluster, attackSpec)) {
             Await.until(
-                    "a crowd",
+                    "the connection flood to build up",
                     FLOOD_TIMEOUT,
                     () -> attack.latestStats().connectAttempts() >= attackSpec.anonymousClients());
             List<String> measurements = measure(cluster, attacker);
-            assertTrue(attack.isAlive(), "the attacker has ended: " + attacker);
+            assertTrue(attack.isAlive(), "attacker process exited early: " + attacker);
             List<String> cells = new ArrayList<>(List.of(
                     attacker,
                     attack.latestStats().connects() + ", " + attack.maxOpenConnections(),
@@ -145,7 +145,7 @@ final class DosAttackImpactTest {
         long start = System.nanoTime();
         admin.call("POST", "/v1/signing-keys/config/rotate", null, String.class);
         Await.until(
-                "a new key that signs",
+                "the new signing key to become active",
                 ROTATION_TIMEOUT,
                 () -> configSigningKey(admin).path("used").asInt()
                         == configSigningKey(admin).path("newest").asInt());
@@ -156,13 +156,13 @@ final class DosAttackImpactTest {
                 .readTree(admin.call("GET", "/v1/audit?limit=1&after=0", null, String.class))
                 .path("items")
                 .path(0);
-        assertEquals(1, firstEntry.path("number").asLong(), "the first entry of the audit chain: " + firstEntry);
+        assertEquals(1, firstEntry.path("number").asLong(), "audit log must still start at entry 1: " + firstEntry);
         return List.of(
                 Integer.toString(succeeded),
                 formatMillis(requests.getValueAtPercentile(50)) + ", " + formatMillis(requests.getMaxValue()),
                 formatMillis(joins.getMaxValue()),
                 String.format(Locale.ROOT, "%.1f s", rotationTime.toMillis() / 1_000.0),
-                "whole");
+                "intact");
     }
 
     private static JsonNode configSigningKey(ControlClient admin) {
@@ -173,7 +173,7 @@ final class DosAttackImpactTest {
                 return key;
             }
         }
-        throw new IllegalStateException("no key for configurations");
+        throw new IllegalStateException("netmap signing key not found");
     }
 
     private static void recordLatency(Histogram histogram, Runnable task) {

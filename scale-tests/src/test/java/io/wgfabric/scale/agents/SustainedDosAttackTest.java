@@ -48,8 +48,8 @@ final class SustainedDosAttackTest {
     private final int agentCount = Integer.getInteger("fabric.agents", 100);
     private final int anonymousConnections = Integer.getInteger("siege.strangers", 1_000);
     private final Duration attackDuration = Duration.ofSeconds(Integer.getInteger("siege.seconds", 60));
-    private final LoadTestReport report = new LoadTestReport(agentCount + " agents beside " + anonymousConnections
-            + " strangers, a hostile peer and a hostile operator");
+    private final LoadTestReport report = new LoadTestReport(agentCount + " agents under attack by "
+            + anonymousConnections + " anonymous connections, a malicious peer and a malicious operator");
     private final Set<String> writeRequestIds = new HashSet<>();
 
     @TempDir
@@ -81,25 +81,25 @@ final class SustainedDosAttackTest {
             try (DosAttack attack = DosAttack.start(directory.resolve("attack"), cluster, attackSpec)) {
                 List<ResourceUsage> before = ResourceUsage.of(ResourceUsage.managerProcesses(cluster));
                 runWorkload(fleet, cluster, admin, System.nanoTime() + attackDuration.toNanos());
-                assertTrue(attack.isAlive(), "the attackers have ended");
+                assertTrue(attack.isAlive(), "attacker process exited early");
                 reportUsage(before, ResourceUsage.of(ResourceUsage.managerProcesses(cluster)));
-                report.addHeadline("connections that strangers held at once", (double) attack.maxOpenConnections(), "");
+                report.addHeadline("peak concurrent anonymous connections", (double) attack.maxOpenConnections(), "");
                 DosAttack.AttackStats totals = attack.latestStats();
-                report.addHeadline("connections that strangers made", (double) totals.connects(), "");
+                report.addHeadline("anonymous connections opened", (double) totals.connects(), "");
+                report.addEntry("attackers", "failed connection attempts", (double) totals.connectFailures(), "");
                 report.addEntry(
-                        "attackers", "connections that could not be made", (double) totals.connectFailures(), "");
-                report.addEntry("attackers", "requests of the peer and the operator", (double) totals.requests(), "");
+                        "attackers", "requests by the malicious peer and operator", (double) totals.requests(), "");
             }
             report.addHeadline(
                     "heartbeats lost",
                     (double) fleet.counters().failedHeartbeats.sum() - lostBefore,
                     "");
             report.addHeadline(
-                    "streams of honest agents that broke",
+                    "broken watch streams of legitimate agents",
                     (double) fleet.counters().streamAttempts.sum() - openedBefore,
                     "");
             assertEquals(0, fleet.counters().removalNotices.sum());
-            assertEquals(Set.of(), unauditedWrites(admin), "decisions that are not in the audit chain");
+            assertEquals(Set.of(), unauditedWrites(admin), "writes missing from the audit log");
         }
     }
 
@@ -107,8 +107,11 @@ final class SustainedDosAttackTest {
         for (int i = 0; i < after.size(); i++) {
             String name = "m" + (i + 1);
             report.addEntry(name, "resident memory", after.get(i).residentMib(), "MiB");
-            report.addEntry(name, "of a processor", after.get(i).cpuPercentSince(before.get(i), attackDuration), "%");
-            assertTrue(after.get(i).residentMib() < DosAttack.MANAGER_MEMORY_LIMIT_MIB, name + " has " + after.get(i));
+            report.addEntry(
+                    name, "CPU usage, of one CPU", after.get(i).cpuPercentSince(before.get(i), attackDuration), "%");
+            assertTrue(
+                    after.get(i).residentMib() < DosAttack.MANAGER_MEMORY_LIMIT_MIB,
+                    name + " exceeds its memory limit: " + after.get(i));
         }
     }
 
@@ -117,11 +120,11 @@ final class SustainedDosAttackTest {
      * that must reach every agent.
      */
     private void runWorkload(SimulatedAgentFleet fleet, FabricCluster cluster, ControlClient admin, long deadline) {
-        LatencySeries reusedConnection = report.series("a member asks over its connection");
-        LatencySeries newConnection = report.series("a member asks over a new connection");
-        LatencySeries writeLatency = report.series("an admin decides");
-        LatencySeries acknowledged = report.series("a node moves: acknowledged");
-        LatencySeries propagation = report.series("a node moves: until each agent has heard of it");
+        LatencySeries reusedConnection = report.series("node request, reused connection");
+        LatencySeries newConnection = report.series("node request, new connection");
+        LatencySeries writeLatency = report.series("admin write");
+        LatencySeries acknowledged = report.series("endpoint change: request to acknowledgment");
+        LatencySeries propagation = report.series("endpoint change: request to delivery at each agent");
         JoinedNode node = fleet.agents().get(0).joinedNode();
         ControlClient client = new ControlClient(node.tls(), cluster.apiAddresses(), null);
         long nextWrite = System.nanoTime();
@@ -146,7 +149,7 @@ final class SustainedDosAttackTest {
                 assertEquals(0, fleet.awaitPropagation(propagation, requestedAt, PROPAGATION_TIMEOUT));
             }
         }
-        report.addHeadline("decisions of an admin", writeRequestIds.size(), "");
+        report.addHeadline("admin writes", writeRequestIds.size(), "");
     }
 
     private static void fetchNetmap(ControlClient client, LatencySeries series) {

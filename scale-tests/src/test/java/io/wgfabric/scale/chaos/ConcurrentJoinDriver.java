@@ -118,7 +118,9 @@ final class ConcurrentJoinDriver {
                 if (e.isRejection()) {
                     return new JoinResult(auditRequestId, e.slug(), indeterminateAttempts);
                 }
-                assertTrue(System.nanoTime() < deadline, "nobody decides: " + e.getMessage());
+                assertTrue(
+                        System.nanoTime() < deadline,
+                        "timed out waiting for a manager to accept or reject the join: " + e.getMessage());
                 indeterminateAttempts += e.hadNoEffect() ? 0 : 1;
                 LockSupport.parkNanos(RETRY_DELAY_NANOS);
             }

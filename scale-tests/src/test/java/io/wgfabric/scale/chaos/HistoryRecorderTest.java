@@ -47,7 +47,7 @@ final class HistoryRecorderTest {
         createToken();
         new JoinNode("n1", TOKEN, 1).recordResponse(recorder, 2, 5, admitted("n-1", "10.64.0.1"));
         new JoinNode("n2", TOKEN, 2).recordResponse(recorder, 3, 6, rejected("token-used-up"));
-        recorder.recordRead(3, 3, "a list");
+        recorder.recordRead(3, 3, "node list");
         recorder.recordDigest("m1", 3, "aa");
         recorder.recordDigest("m2", 3, "aa");
         assertEquals(List.of(), violations());
@@ -81,8 +81,8 @@ final class HistoryRecorderTest {
 
     @Test
     void detectsStaleRead() {
-        recorder.recordRead(0, 7, "a list");
-        recorder.recordRead(recorder.highestRevision(), 6, "a list");
+        recorder.recordRead(0, 7, "node list");
+        recorder.recordRead(recorder.highestRevision(), 6, "node list");
         assertEquals(1, violations().size());
     }
 

@@ -124,7 +124,8 @@ class SingleUseTokenTest {
         assertEachJoinAuditedOnce(round, auditCursor, token.path("id").asString(""), results);
         Await.until(round, TIMEOUT, () -> countRejections(nodeAuditCursor) == FORGED_JOINS);
         System.out.printf(
-                "%s: %s was killed at %d of %d; admitted %s, refused %d; %d were not told at first, and settled; %d ms%n",
+                "%s: killed %s at step %d of %d; admitted %s, rejected"
+                        + " %d; %d retried after an unknown outcome; %d ms%n",
                 round,
                 leader.name(),
                 killStep,
@@ -158,7 +159,7 @@ class SingleUseTokenTest {
                         outcome.equals("accepted") ? entry.path("subject").asString("") : outcome;
                 assertNull(
                         actual.put(entry.path("request").asString(""), joinOutcome),
-                        round + ": decided twice: " + entry);
+                        round + ": duplicate audit entry: " + entry);
             }
         }
         Map<String, String> expected = new HashMap<>();

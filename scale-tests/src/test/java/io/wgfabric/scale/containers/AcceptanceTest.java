@@ -58,7 +58,7 @@ final class AcceptanceTest {
         assertEquals(List.of(), cluster.leakedResources());
         assertTrue(
                 TestFiles.read(cluster.logDirectory().resolve("p3.log"), 0).contains("has no uses left"),
-                "a refused peer's log stays");
+                "log of the rejected peer must be retained");
     }
 
     @Order(1)

@@ -57,7 +57,7 @@ final class ClusterScaleTest {
     private static final int REPEATS = 3;
 
     private final LoadTestReport report = new LoadTestReport(MANAGERS + " managers and " + PEERS
-            + " peers: the leader killed, " + LATE_PEERS + " more peers, keys rotated, a token revoked");
+            + " peers: leader crash, " + LATE_PEERS + " more peers, key rotation, token revocation");
 
     private final Instant startTime = Instant.now().minus(report.elapsed());
 
@@ -66,14 +66,13 @@ final class ClusterScaleTest {
     @BeforeAll
     void recordBootstrap() {
         report.addSystemInfo();
-        report.addEntry("times", "managers up", seconds(report.elapsed()), "s");
+        report.addEntry("times", "managers started", seconds(report.elapsed()), "s");
     }
 
     @AfterAll
     void tearDown() throws IOException {
         cluster.close();
-        System.out.println(
-                "report: " + report.write(OUTPUT_DIRECTORY) + ", logs of all nodes: " + cluster.logDirectory());
+        System.out.println("Report: " + report.write(OUTPUT_DIRECTORY) + ", node logs: " + cluster.logDirectory());
     }
 
     @Test
@@ -82,15 +81,15 @@ final class ClusterScaleTest {
         Duration start = report.elapsed();
         List<FabricNode> peers = cluster.addPeers(PEERS);
         Duration joinedAt = report.elapsed();
-        MeshReachability mesh = assertFullMesh("once all have joined", MANAGERS + PEERS);
+        MeshReachability mesh = assertFullMesh("after all nodes joined", MANAGERS + PEERS);
         Duration meshedAt = report.elapsed();
         peers.forEach(peer -> recordJoin("join", peer));
         report.addHeadline("peers", PEERS, "");
-        report.addHeadline("first manager's start to all joined", seconds(joinedAt), "s");
-        report.addHeadline("joins a second", PEERS / seconds(joinedAt.minus(start)), "/s");
-        report.addHeadline("first manager's start to the full mesh", seconds(meshedAt), "s");
+        report.addHeadline("time from bootstrap until all nodes joined", seconds(joinedAt), "s");
+        report.addHeadline("joins per second", PEERS / seconds(joinedAt.minus(start)), "/s");
+        report.addHeadline("time from bootstrap to full mesh", seconds(meshedAt), "s");
         report.addEntry("times", "peers joined", seconds(joinedAt.minus(start)), "s");
-        report.addEntry("times", "all pairs asked after that", seconds(mesh.elapsed()), "s");
+        report.addEntry("times", "all pairs probed after the joins", seconds(mesh.elapsed()), "s");
     }
 
     /** Adds a peer's join timings, measured by its own clock, to the labeled series and to the timeline. */
@@ -138,10 +137,10 @@ final class ClusterScaleTest {
         IdleResourceUsage usage = IdleResourceUsage.measure(cluster, IDLE_DURATION);
         usage.addTo(report);
         double cpuPercent = usage.totalCpuPercent();
-        report.addHeadline("all nodes at rest, of one processor", cpuPercent, "%");
+        report.addHeadline("idle CPU usage of all nodes, of one CPU", cpuPercent, "%");
         assertTrue(
                 cpuPercent < 100.0 * Runtime.getRuntime().availableProcessors(),
-                "they rest, and use " + cpuPercent + "% of the time");
+                "idle nodes saturate the CPUs: " + cpuPercent + "% of one CPU");
     }
 
     @Test
@@ -153,25 +152,24 @@ final class ClusterScaleTest {
             pings.awaitReplies(1);
             Duration start = report.elapsed();
             cluster.createToken(Role.PEER, 1);
-            report.addEntry(
-                    "times", "a token is created", seconds(report.elapsed().minus(start)), "s");
+            report.addEntry("times", "token created", seconds(report.elapsed().minus(start)), "s");
             FabricNode leader = killLeader();
             Duration killedAt = report.elapsed();
             List<FabricNode> latePeers = cluster.addPeers(LATE_PEERS);
             Duration joinedAt = report.elapsed();
-            assertFullMesh("while " + leader.name() + " is dead", MANAGERS - 1 + PEERS + LATE_PEERS);
+            assertFullMesh("while " + leader.name() + " is down", MANAGERS - 1 + PEERS + LATE_PEERS);
             report.addEntry("times", "late peers joined", seconds(joinedAt.minus(killedAt)), "s");
-            latePeers.forEach(peer -> recordJoin("join after a kill", peer));
-            assertEquals(0, pings.measureDuring(() -> {}).lost(), "across the kill of the leader");
+            latePeers.forEach(peer -> recordJoin("join after leader crash", peer));
+            assertEquals(0, pings.measureDuring(() -> {}).lost(), "packets lost during the leader crash");
             restart(leader);
         }
-        Duration recoveryTime = assertFullMesh("after its return", MANAGERS + PEERS + LATE_PEERS)
+        Duration recoveryTime = assertFullMesh("after the old leader restarted", MANAGERS + PEERS + LATE_PEERS)
                 .elapsed();
-        report.addEntry("times", "all pairs after its return", seconds(recoveryTime), "s");
-        System.out.println("all managers: " + cluster.awaitConsistentState());
+        report.addEntry("times", "full mesh after the old leader restarted", seconds(recoveryTime), "s");
+        System.out.println("State of all managers: " + cluster.awaitConsistentState());
         for (int round = 1; round < REPEATS; round++) {
             restart(killLeader());
-            System.out.println("all managers: " + cluster.awaitConsistentState());
+            System.out.println("State of all managers: " + cluster.awaitConsistentState());
         }
     }
 
@@ -182,7 +180,7 @@ final class ClusterScaleTest {
         report.recordEvent(NodeEvent.EventType.KILLED, leader.name());
         long killedAt = System.nanoTime();
         cluster.createToken(Role.PEER, 1);
-        report.series("leader killed → a token is created").recordSince(killedAt);
+        report.series("leader killed → token created").recordSince(killedAt);
         return leader;
     }
 
@@ -190,7 +188,7 @@ final class ClusterScaleTest {
         long start = System.nanoTime();
         report.recordEvent(NodeEvent.EventType.RESTARTED, manager.name());
         manager.restart();
-        report.series("killed manager's start → it serves").recordSince(start);
+        report.series("manager restarted → ready").recordSince(start);
     }
 
     @Test
@@ -202,11 +200,11 @@ final class ClusterScaleTest {
             JoinTimings times = peer.joinTimings();
             assertEquals(others.size(), times.firstReplies().size());
             recordJoin("single join", peer);
-            report.series("single join: process start → every other node answers")
+            report.series("single join: process start → ping replies from all nodes")
                     .record(Collections.max(times.firstReplies().values()));
             times.firstReplies()
                     .values()
-                    .forEach(replyTime -> report.series("fan-out: certificate → a node answers")
+                    .forEach(replyTime -> report.series("fan-out: certificate → ping reply from each node")
                             .record(replyTime.minus(times.admitted())));
         }
     }
@@ -221,8 +219,9 @@ final class ClusterScaleTest {
                 long start = System.nanoTime();
                 report.recordEvent(NodeEvent.EventType.ROTATED, rotated.name());
                 cluster.rotateKeys(rotated);
-                report.series("rotation: asked → all have both new keys").recordSince(start);
-                assertEquals(0, pings.measureDuring(() -> {}).lost(), "across the rotation");
+                report.series("key rotation: request → both new keys on all nodes")
+                        .recordSince(start);
+                assertEquals(0, pings.measureDuring(() -> {}).lost(), "packets lost during key rotation");
             }
         }
     }
@@ -233,7 +232,7 @@ final class ClusterScaleTest {
         JoinToken token = cluster.createToken(Role.PEER, 5);
         List<String> nodeIds = cluster.runCliJson("node", "list").findValuesAsString("id");
         JsonNode revoked = cluster.runCliJson("token", "revoke", token.id());
-        report.recordEvent(NodeEvent.EventType.REVOKED, "a token");
+        report.recordEvent(NodeEvent.EventType.REVOKED, "join token");
         assertEquals("revoked", revoked.path("state").asString(""));
         LabException rejection = assertThrows(LabException.class, () -> cluster.addPeer(token));
         assertTrue(rejection.message().contains("was revoked"), rejection.message());

@@ -18,7 +18,7 @@ final class IdleResourceUsage {
     private static final double KIB_PER_MIB = 1_024;
 
     /** The name and unit of the metric for {@link ProcessUsage#anonymousKib}. */
-    private static final String ANONYMOUS_MEMORY = "of that no file's, MiB";
+    private static final String ANONYMOUS_MEMORY = "anonymous memory, MiB";
 
     private static final List<String> PROGRAMS = List.of("java", "wireguard-go");
 
@@ -54,7 +54,7 @@ final class IdleResourceUsage {
     }
 
     private void add(FabricNode node, ProcessSnapshot first, ProcessSnapshot last) {
-        String role = node.isManager() ? "a manager" : "a peer";
+        String role = node.isManager() ? "manager" : "peer";
         for (ProcessUsage process : last.processes()) {
             if (!PROGRAMS.contains(process.name())) {
                 continue;
@@ -62,10 +62,10 @@ final class IdleResourceUsage {
             double cpuNanos =
                     last.cpu(process.name()).minus(first.cpu(process.name())).toNanos();
             double cpuPercent = 100 * cpuNanos / (last.nanos() - first.nanos());
-            String group = role + " at rest: " + process.name();
-            add(group, "resident, MiB", process.residentKib() / KIB_PER_MIB);
+            String group = "idle " + role + ": " + process.name();
+            add(group, "resident memory, MiB", process.residentKib() / KIB_PER_MIB);
             add(group, ANONYMOUS_MEMORY, process.anonymousKib() / KIB_PER_MIB);
-            add(group, "processor, %", cpuPercent);
+            add(group, "CPU usage, %", cpuPercent);
             totalCpuPercent += cpuPercent;
         }
     }
@@ -89,15 +89,15 @@ final class IdleResourceUsage {
                     .sorted()
                     .toArray();
             report.addEntry(group, nameAndUnit[0] + ", median", sorted[sorted.length / 2], nameAndUnit[1]);
-            report.addEntry(group, nameAndUnit[0] + ", most", sorted[sorted.length - 1], nameAndUnit[1]);
+            report.addEntry(group, nameAndUnit[0] + ", max", sorted[sorted.length - 1], nameAndUnit[1]);
         }));
         values.forEach((group, metrics) -> report.addEntry(
-                "all nodes at rest",
-                "own memory, each " + group.replaceAll("^an? | at rest:", ""),
+                "all idle nodes",
+                "total anonymous memory: " + group.replaceAll("^idle |:", ""),
                 metrics.getOrDefault(ANONYMOUS_MEMORY, List.of()).stream()
                         .mapToDouble(Double::doubleValue)
                         .sum(),
                 "MiB"));
-        report.addEntry("all nodes at rest", "of one processor, all programs", totalCpuPercent, "%");
+        report.addEntry("all idle nodes", "total CPU usage, of one CPU", totalCpuPercent, "%");
     }
 }

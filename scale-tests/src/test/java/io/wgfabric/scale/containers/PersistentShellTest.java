@@ -37,7 +37,7 @@ final class PersistentShellTest {
     @Test
     void isolatesExitStatusAndStreams() {
         assertEquals(new Shell.Result(3, "out", "err\n"), node.run("sh", "-c", "printf out; echo err >&2; exit 3"));
-        assertEquals(new Shell.Result(0, "", ""), node.run("cat"), "nothing is on its standard input");
+        assertEquals(new Shell.Result(0, "", ""), node.run("cat"), "standard input must be empty");
         assertEquals(127, node.run("no-such-program").status());
     }
 

@@ -72,14 +72,14 @@ final class ControlPlaneOutageTest {
 
             cluster.restart(managers);
             Duration convergenceTime =
-                    Await.until("all nodes are online and have the same", () -> hasConverged(nodeCount));
+                    Await.until("all nodes to be online with the same netmap", () -> hasConverged(nodeCount));
             Await.sleep(Duration.ofSeconds(5));
             List<UdpFlow> directions = traffic.stop();
             List<UdpFlow> unaffected = directions.stream()
                     .filter(direction -> !direction.involves(rebuilt))
                     .toList();
             TrafficHarness.report(
-                    String.format(Locale.ROOT, "all managers dead for %.0f s", outageSeconds),
+                    String.format(Locale.ROOT, "all managers down for %.0f s", outageSeconds),
                     summary(
                                     "pairs of the node whose WireGuard was killed",
                                     directions.stream()
@@ -88,19 +88,20 @@ final class ControlPlaneOutageTest {
                             + summary("all other pairs", unaffected)
                             + String.format(
                                     Locale.ROOT,
-                                    "the killed WireGuard and its interface: all pairs talk again after %.1f s (of that"
-                                            + " %.1f s after the agent's start)%n",
+                                    "all pairs recovered %.1f s after the interface was"
+                                            + " killed (%.1f s after the agent started)%n",
                                     downtimeSeconds,
                                     reconnectTime.toMillis() / 1e3)
-                            + "at the end of the outage every pair talked within " + Durations.format(finalCheckTime)
-                            + "\nafter the managers' return all nodes had the same within "
+                            + "at the end of the outage, every pair carried traffic within "
+                            + Durations.format(finalCheckTime)
+                            + "\nafter the managers restarted, all nodes converged within "
                             + Durations.format(convergenceTime));
             assertEquals(
                     List.of(),
                     unaffected.stream()
                             .filter(direction -> direction.lost() > 0)
                             .toList());
-            assertEquals(nodeCount, listNodes().size(), "nobody is removed for a silence that nobody could hear");
+            assertEquals(nodeCount, listNodes().size(), "ephemeral nodes must not expire while all managers are down");
         } finally {
             cluster.remove(ephemeral);
         }

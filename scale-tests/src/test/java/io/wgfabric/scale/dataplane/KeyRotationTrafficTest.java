@@ -69,7 +69,7 @@ final class KeyRotationTrafficTest {
     @Order(1)
     @Tag("smoke")
     void manualRotationLosesNoPackets() {
-        assertNoFaults(runWithTraffic("by hand", Set.of(), flows -> {
+        assertNoFaults(runWithTraffic("manual rotation", Set.of(), flows -> {
             return "rotations: " + Durations.format(rotations.rotateWithCli(peer(1), ROTATIONS));
         }));
     }
@@ -78,7 +78,7 @@ final class KeyRotationTrafficTest {
     @Order(1)
     void scheduledRotationLosesNoPackets() {
         // The interval applies to the whole cluster, so all seven nodes rotate repeatedly, one at a time.
-        assertNoFaults(runWithTraffic("unattended, of all seven nodes", Set.of(), flows -> {
+        assertNoFaults(runWithTraffic("scheduled rotation of all seven nodes", Set.of(), flows -> {
             List<Duration> elapsed = new ArrayList<>();
             cluster.runCliJson("mesh", "set", "--rotate-every", "10s");
             try {
@@ -88,8 +88,10 @@ final class KeyRotationTrafficTest {
             } finally {
                 cluster.runCliJson("mesh", "set", "--rotate-every", "never");
             }
-            Await.until("all are at rest", () -> cluster.nodes().stream().allMatch(rotations::isIdle));
-            return "all seven had new keys, begun and ended unasked, after " + Durations.format(elapsed);
+            Await.until(
+                    "all key rotations to finish",
+                    () -> cluster.nodes().stream().allMatch(rotations::isIdle));
+            return "all seven nodes rotated automatically after " + Durations.format(elapsed);
         }));
     }
 
@@ -98,25 +100,28 @@ final class KeyRotationTrafficTest {
     void concurrentRotationsLoseNoPackets() {
         List<FabricNode> rotatingNodes = cluster.peers().subList(0, 3);
         List<NodePair> pairs = NodePair.all(cluster.peers());
-        assertNoFaults(traffic.runDuring("three at once", pairs, new NodePair(peer(1), peer(2)), Set.of(), flows -> {
-            List<Duration> elapsed = new ArrayList<>();
-            for (int round = 0; round < Math.max(1, ROTATIONS / 3); round++) {
-                Map<FabricNode, Set<String>> before = rotations.currentKeys(rotatingNodes);
-                rotatingNodes.forEach(rotations::startRotation);
-                elapsed.add(rotations.awaitCompletion(before));
-            }
-            return "rotations of three nodes at once: " + Durations.format(elapsed);
-        }));
+        assertNoFaults(traffic.runDuring(
+                "three concurrent rotations", pairs, new NodePair(peer(1), peer(2)), Set.of(), flows -> {
+                    List<Duration> elapsed = new ArrayList<>();
+                    for (int round = 0; round < Math.max(1, ROTATIONS / 3); round++) {
+                        Map<FabricNode, Set<String>> before = rotations.currentKeys(rotatingNodes);
+                        rotatingNodes.forEach(rotations::startRotation);
+                        elapsed.add(rotations.awaitCompletion(before));
+                    }
+                    return "concurrent rotations of three nodes: " + Durations.format(elapsed);
+                }));
     }
 
     @Test
     @Order(3)
     void leaderCrashDuringRotationLosesNoPackets() {
-        assertNoFaults(runWithTraffic("the leader is killed in the middle", Set.of(), flows -> {
+        assertNoFaults(runWithTraffic("leader crash during rotation", Set.of(), flows -> {
             FabricNode leader = cluster.leader();
             Map<FabricNode, Set<String>> before = rotations.currentKeys(List.of(peer(1)));
             rotations.startRotation(peer(1));
-            Await.until("pairs move", () -> rotations.phase(peer(1)).startsWith("move"));
+            Await.until(
+                    "the rotation to reach its move phase",
+                    () -> rotations.phase(peer(1)).startsWith("move"));
             String phase = rotations.phase(peer(1));
             leader.kill();
             Duration elapsed;
@@ -125,7 +130,7 @@ final class KeyRotationTrafficTest {
             } finally {
                 leader.restart();
             }
-            return leader + " led and was killed in " + phase + "; rotation: " + Durations.format(elapsed);
+            return "leader " + leader + " was killed in phase " + phase + "; rotation: " + Durations.format(elapsed);
         }));
     }
 
@@ -133,7 +138,7 @@ final class KeyRotationTrafficTest {
     @Order(4)
     void offlinePeerCatchesUpWithoutAffectingOthers() {
         FabricNode offlinePeer = peer(4);
-        assertNoFaults(runWithTraffic("p4 has its cable pulled", Set.of(offlinePeer), flows -> {
+        assertNoFaults(runWithTraffic("p4 is disconnected", Set.of(offlinePeer), flows -> {
             offlinePeer.disconnect();
             List<Duration> elapsed;
             try {
@@ -142,7 +147,7 @@ final class KeyRotationTrafficTest {
                 offlinePeer.reconnect();
             }
             Duration recoveryTime = flows.awaitDelivery(direction -> true, Await.DEFAULT_TIMEOUT);
-            return "rotation: " + Durations.format(elapsed) + "; all pairs of p4 up after its return: "
+            return "rotation: " + Durations.format(elapsed) + "; all pairs of p4 recovered after reconnecting: "
                     + Durations.format(recoveryTime);
         }));
     }
@@ -151,7 +156,7 @@ final class KeyRotationTrafficTest {
     @Order(4)
     void peerPartitionedFromManagersLosesNoPackets() {
         FabricNode isolatedPeer = peer(4);
-        assertNoFaults(runWithTraffic("p4 reaches no manager for a while", Set.of(), flows -> {
+        assertNoFaults(runWithTraffic("p4 is temporarily partitioned from the managers", Set.of(), flows -> {
             Map<FabricNode, Set<String>> before = rotations.currentKeys(List.of(peer(1)));
             setIsolated(isolatedPeer, true);
             try {
@@ -160,7 +165,7 @@ final class KeyRotationTrafficTest {
             } finally {
                 setIsolated(isolatedPeer, false);
             }
-            return "cut off for " + Durations.format(PARTITION_DURATION) + "; rotation over after another "
+            return "partitioned for " + Durations.format(PARTITION_DURATION) + "; rotation finished after another "
                     + Durations.format(List.of(rotations.awaitCompletion(before)));
         }));
     }
@@ -168,19 +173,21 @@ final class KeyRotationTrafficTest {
     @Test
     @Order(5)
     void abortsRotationOfStoppedAgentAndKeepsTunnels() {
-        assertNoFaults(runWithTraffic("p1's agent stops in the middle", Set.of(), flows -> {
+        assertNoFaults(runWithTraffic("p1's agent stops during rotation", Set.of(), flows -> {
             rotations.startRotation(peer(1));
-            Await.until("pairs move", () -> rotations.phase(peer(1)).startsWith("move"));
+            Await.until(
+                    "the rotation to reach its move phase",
+                    () -> rotations.phase(peer(1)).startsWith("move"));
             String phase = rotations.phase(peer(1));
             peer(1).kill();
-            Duration abortTime = Await.until("it is given up", () -> rotations.isIdle(peer(1)));
+            Duration abortTime = Await.until("the rotation to be aborted", () -> rotations.isIdle(peer(1)));
             Duration trafficCheckTime = flows.awaitDelivery(direction -> true, Duration.ofSeconds(5));
             peer(1).restart();
-            Duration convergenceTime = Await.until("it is at rest", () -> isOnlineAndIdle(peer(1)));
-            return "killed in " + phase + "; over after " + Durations.format(abortTime)
-                    + "; all pairs talk then ("
-                    + Durations.format(trafficCheckTime) + "), settled "
-                    + Durations.format(convergenceTime) + " after its return";
+            Duration convergenceTime =
+                    Await.until("p1 to be online with no rotation in progress", () -> isOnlineAndIdle(peer(1)));
+            return "killed in phase " + phase + "; rotation ended after " + Durations.format(abortTime)
+                    + "; all pairs still carried traffic (" + Durations.format(trafficCheckTime) + "); converged "
+                    + Durations.format(convergenceTime) + " after the restart";
         }));
     }
 
@@ -204,19 +211,19 @@ final class KeyRotationTrafficTest {
                 String phase = rotations.phase(peer(1));
                 peer(1).kill();
                 peer(1).restart();
-                Duration rotationTime = Await.until("the rotation ends", () -> isOnlineAndIdle(peer(1)));
+                Duration rotationTime = Await.until("the rotation to finish or abort", () -> isOnlineAndIdle(peer(1)));
                 boolean rotated = cluster.publicKeys(peer(1)).stream()
                         .noneMatch(before.getOrDefault(peer(1), Set.of())::contains);
                 Duration recoveryTime = flows.awaitDelivery(direction -> true, Duration.ofSeconds(10));
                 summary.append("killed after ")
                         .append(delayMillis)
-                        .append(" ms in ")
-                        .append(phase.isEmpty() ? "rest" : phase)
+                        .append(" ms in phase ")
+                        .append(phase.isEmpty() ? "idle" : phase)
                         .append(": ")
-                        .append(rotated ? "completed" : "given up")
+                        .append(rotated ? "completed" : "aborted")
                         .append(" after ")
                         .append(Durations.format(rotationTime))
-                        .append(", all pairs talk after ")
+                        .append(", all pairs carried traffic after ")
                         .append(Durations.format(recoveryTime))
                         .append('\n');
             }

@@ -78,10 +78,10 @@ final class NodeEvictionTest {
     private static List<Double> measureEviction(List<FabricNode> holders, Set<String> keys, Runnable evict) {
         holders.forEach(node -> assertTrue(
                 WireGuardInterfaces.peerKeys(node).stream().anyMatch(keys::contains),
-                node + " has no key that could go"));
+                node + " has none of the keys to be evicted"));
         Map<FabricNode, Double> evictionSeconds = new HashMap<>();
         long start = System.nanoTime();
-        Thread evictionThread = new Thread(evict, "order");
+        Thread evictionThread = new Thread(evict, "eviction");
         evictionThread.start();
         while (evictionSeconds.size() < holders.size() && System.nanoTime() - start < Await.DEFAULT_TIMEOUT.toNanos()) {
             for (FabricNode node : holders) {
@@ -92,7 +92,7 @@ final class NodeEvictionTest {
             }
             LockSupport.parkNanos(POLL_NANOS);
         }
-        assertEquals(holders.size(), evictionSeconds.size(), "only from " + evictionSeconds.keySet());
+        assertEquals(holders.size(), evictionSeconds.size(), "keys were evicted only from " + evictionSeconds.keySet());
         return List.copyOf(evictionSeconds.values());
     }
 
@@ -100,7 +100,7 @@ final class NodeEvictionTest {
         List<Double> sorted = seconds.stream().sorted().toList();
         return String.format(
                 Locale.ROOT,
-                "best %.3f s, median %.3f s, worst %.3f s of %d interfaces",
+                "min %.3f s, median %.3f s, max %.3f s over %d interfaces",
                 sorted.get(0),
                 sorted.get(sorted.size() / 2),
                 sorted.get(sorted.size() - 1),
@@ -116,7 +116,8 @@ final class NodeEvictionTest {
     void quarantineEvictsKeyAndReleaseRestoresIt() {
         cluster.awaitMesh().requireComplete();
         assertFalse(
-                cluster.restClient().get("/v1/status").isMissingNode(), "the client is connected before it is timed");
+                cluster.restClient().get("/v1/status").isMissingNode(),
+                "client must be connected before the measurement starts");
         FabricNode node = lastPeer();
         Set<String> keys = cluster.publicKeys(node);
         List<Duration> recoveryTimes = new ArrayList<>();
@@ -126,14 +127,13 @@ final class NodeEvictionTest {
                     keys,
                     () -> cluster.restClient()
                             .sendWithRetry("POST", nodePath(node) + "/quarantine", Map.of("reason", "proof"))));
-            Await.until("its own interface goes", () -> !WireGuardInterfaces.exist(node));
+            Await.until("the quarantined node to delete its interface", () -> !WireGuardInterfaces.exist(node));
             cluster.restClient().sendWithRetry("POST", nodePath(node) + "/release", null);
             recoveryTimes.add(cluster.awaitMesh().requireComplete().elapsed());
         }
         TrafficHarness.report(
                 "quarantine",
-                summarize(quarantineSeconds) + "\nall pairs up again after its release: "
-                        + Durations.format(recoveryTimes));
+                summarize(quarantineSeconds) + "\ntime from release to full mesh: " + Durations.format(recoveryTimes));
         checkLatency("eviction by quarantine", quarantineSeconds);
     }
 
@@ -144,17 +144,19 @@ final class NodeEvictionTest {
     @Test
     @Order(2)
     void removalEvictsKeyAndAgentLogsReason() {
-        MarkdownTable table = new MarkdownTable("removed", "its last words");
+        MarkdownTable table = new MarkdownTable("removed", "last log line");
         for (int round = 0; round < ROUNDS; round++) {
             FabricNode node = round == 0 ? lastPeer() : addReplacementPeer();
             removalSeconds.addAll(measureEviction(
                     runningNodesExcept(Set.of(node)),
                     cluster.publicKeys(node),
                     () -> cluster.restClient().sendWithRetry("DELETE", nodePath(node) + "?reason=sold", null)));
-            Await.until("its agent ends", () -> !node.isRunning());
+            Await.until("the agent of the removed node to exit", () -> !node.isRunning());
             List<String> lastLines = node.tailOutput(2);
-            assertFalse(WireGuardInterfaces.exist(node), "it keeps an interface");
-            assertTrue(String.join("\n", lastLines).contains("sold"), () -> "it does not say why: " + lastLines);
+            assertFalse(WireGuardInterfaces.exist(node), "removed node still has a WireGuard interface");
+            assertTrue(
+                    String.join("\n", lastLines).contains("sold"),
+                    () -> "agent did not log the reason for its removal: " + lastLines);
             table.addRow(node.name(), lastLines.get(lastLines.size() - 1));
         }
         TrafficHarness.report("removal", summarize(removalSeconds) + "\n" + table);
@@ -183,11 +185,12 @@ final class NodeEvictionTest {
                     runningNodesExcept(joined),
                     keys,
                     () -> cluster.runCliJson("token", "revoke", token.id(), "--cascade")));
-            joined.forEach(node -> Await.until("its interface goes", () -> !WireGuardInterfaces.exist(node)));
+            joined.forEach(node ->
+                    Await.until("the evicted node to delete its interface", () -> !WireGuardInterfaces.exist(node)));
             joined.forEach(node -> cluster.restClient().sendWithRetry("DELETE", nodePath(node), null));
-            joined.forEach(node -> Await.until("its agent ends", () -> !node.isRunning()));
+            joined.forEach(node -> Await.until("the agent of the removed node to exit", () -> !node.isRunning()));
         }
-        TrafficHarness.report("token revoke --cascade of two nodes, with the start of the command", summarize(seconds));
+        TrafficHarness.report("token revoke --cascade of two nodes, including CLI startup", summarize(seconds));
         checkLatency("eviction by token revocation", seconds);
     }
 }

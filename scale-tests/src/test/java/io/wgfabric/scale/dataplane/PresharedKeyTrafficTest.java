@@ -36,7 +36,7 @@ final class PresharedKeyTrafficTest {
     private Duration setPresharedKeys(String state) {
         long start = System.nanoTime();
         cluster.runCliJson("mesh", "set", "--pre-shared-keys", state);
-        Await.until("all nodes have keys for it", Await.DEFAULT_TIMEOUT, this::isRotationComplete);
+        Await.until("all nodes to apply the PSK setting", Await.DEFAULT_TIMEOUT, this::isRotationComplete);
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
@@ -76,7 +76,7 @@ final class PresharedKeyTrafficTest {
     void enablingAndRotatingPsksLosesNoPackets() {
         List<NodePair> pairs = NodePair.all(cluster.peers());
         TrafficHarness.TrafficResult outcome =
-                traffic.runDuring("pre-shared keys", pairs, new NodePair(peer(1), peer(2)), Set.of(), flows -> {
+                traffic.runDuring("enable and rotate PSKs", pairs, new NodePair(peer(1), peer(2)), Set.of(), flows -> {
                     Duration enableTime = setPresharedKeys("on");
                     Map<String, String> initialKeys = presharedKeys();
                     assertUniqueKeyPerPair(initialKeys);
@@ -90,7 +90,7 @@ final class PresharedKeyTrafficTest {
                             assertEquals(key, rotatedKeys.get(pair), pair);
                         }
                     });
-                    return "all seven nodes had them after " + Durations.format(enableTime) + "; a rotation: "
+                    return "PSKs enabled on all seven nodes after " + Durations.format(enableTime) + "; key rotation: "
                             + Durations.format(rotationTimes);
                 });
         assertEquals(List.of(), outcome.violations());
@@ -114,7 +114,7 @@ final class PresharedKeyTrafficTest {
             Duration reconnectTime = flows.awaitDelivery(direction -> true, Await.DEFAULT_TIMEOUT);
             assertEquals(before, presharedKeys());
             TrafficHarness.report(
-                    "pre-shared keys without managers", "all pairs talk after " + Durations.format(reconnectTime));
+                    "restore PSKs without managers", "all pairs recovered after " + Durations.format(reconnectTime));
         } finally {
             cluster.restart(managers);
         }
@@ -123,13 +123,13 @@ final class PresharedKeyTrafficTest {
     @Test
     @Order(3)
     void disablingPsksLosesNoPackets() {
-        Await.until("it is at rest", Await.DEFAULT_TIMEOUT, this::isRotationComplete);
+        Await.until("pending key rotations to finish", Await.DEFAULT_TIMEOUT, this::isRotationComplete);
         List<NodePair> pairs = NodePair.all(cluster.peers());
         TrafficHarness.TrafficResult outcome =
-                traffic.runDuring("pre-shared keys go", pairs, new NodePair(peer(1), peer(2)), Set.of(), flows -> {
+                traffic.runDuring("disable PSKs", pairs, new NodePair(peer(1), peer(2)), Set.of(), flows -> {
                     Duration disableTime = setPresharedKeys("off");
                     assertEquals(Map.of(), presharedKeys());
-                    return "no node had any after " + Durations.format(disableTime);
+                    return "PSKs removed from all nodes after " + Durations.format(disableTime);
                 });
         assertEquals(List.of(), outcome.violations());
     }

@@ -69,7 +69,7 @@ final class RollingUpgradeTest {
             cluster.awaitMesh().requireComplete();
             List<FabricNode> managers = cluster.managers();
             FabricNode first = managers.get(0);
-            measure("one manager up and back", cluster.peers(), () -> {
+            measure("upgrade and roll back one manager", cluster.peers(), () -> {
                 FabricNode canary = managers.get(2);
                 switchVersionWithoutQuorum(canary, newLauncher);
                 cluster.runCliJson("node", "remove", canary.name());
@@ -83,7 +83,7 @@ final class RollingUpgradeTest {
             first.runChecked(
                     "cp", first.local().dataDirectory().resolve("sealing.key").toString(), sealingKey.toString());
             int featureLevel = cluster.runCliJson("status").path("level").asInt();
-            measure("all up", cluster.peers(), () -> {
+            measure("upgrade all nodes", cluster.peers(), () -> {
                 switchVersionWithoutQuorum(first, newLauncher);
                 cluster.nodes().stream().skip(1).forEach(node -> switchVersion(node, newLauncher));
                 awaitVersion(BuildVersion.text(), FeatureLevels.LATEST);
@@ -94,13 +94,13 @@ final class RollingUpgradeTest {
             cluster.awaitMesh().requireComplete();
             List<FabricNode> others = cluster.peers().subList(1, cluster.peers().size());
             PingStream rotatedPeerPings = rotated.startPing(others.get(0).v4(), PING_INTERVAL);
-            measure("all back, by the backup", others, () -> {
+            measure("roll back all nodes from the backup", others, () -> {
                 cluster.peers().forEach(node -> switchVersion(node, oldLauncher));
                 restore(managers, oldLauncher, backup, sealingKey);
                 awaitVersion(OLD_VERSION, featureLevel);
             });
             cluster.awaitMesh().requireComplete();
-            System.out.println("the peer that was rotated after the backup: " + rotatedPeerPings.stop());
+            System.out.println("Pings of the peer that rotated its keys after the backup: " + rotatedPeerPings.stop());
         }
     }
 
@@ -122,7 +122,7 @@ final class RollingUpgradeTest {
     private static void switchVersionWithoutQuorum(FabricNode manager, Path launcher) {
         restartWith(manager, launcher);
         Await.until(
-                manager + " waits for the others",
+                manager + " to report that it has no quorum",
                 () -> manager.machine().output().contains("waiting for a majority"));
     }
 
@@ -153,7 +153,7 @@ final class RollingUpgradeTest {
     }
 
     private void awaitVersion(String version, int featureLevel) {
-        Await.until("all nodes are online with version " + version, () -> {
+        Await.until("all nodes to be online with version " + version, () -> {
             long matching = cluster.restClient()
                     .get("/v1/nodes")
                     .path("items")
@@ -182,8 +182,8 @@ final class RollingUpgradeTest {
         } finally {
             done.set(true);
         }
-        System.out.println(step + ": " + Durations.format(Durations.since(startNanos)) + "; " + stats + "; at most "
-                + Durations.format(maxLatency.join()) + " without a decision");
+        System.out.println(step + ": " + Durations.format(Durations.since(startNanos)) + "; " + stats
+                + "; max write latency " + Durations.format(maxLatency.join()));
         assertEquals(0, stats.lost(), step);
     }
 

@@ -57,7 +57,7 @@ final class DocumentedCommandsTest {
     }
 
     private static void assertAllParse(List<DocumentedCommand> mentions, int minCount) {
-        assertTrue(mentions.size() >= minCount, "only " + mentions.size() + " commands were found");
+        assertTrue(mentions.size() >= minCount, "found only " + mentions.size() + " commands");
         assertEquals(
                 "",
                 String.join(
@@ -105,7 +105,7 @@ final class DocumentedCommandsTest {
         for (CommandLine commandLine : withSubcommands(FabricCommand.commandLine())) {
             for (String example : commandLine.getCommandSpec().usageMessage().footer()) {
                 mentions.addAll(DocumentedCommand.findIn(
-                        "help of " + commandLine.getCommandSpec().qualifiedName(), example.replace("%%", "%"), true));
+                        "help for " + commandLine.getCommandSpec().qualifiedName(), example.replace("%%", "%"), true));
             }
         }
         assertAllParse(mentions, 80);
@@ -119,13 +119,13 @@ final class DocumentedCommandsTest {
                 .toList();
 
         int firstPingIndex = commands.indexOf("ping -c 1 10.120.0.3");
-        assertEquals(3, firstPingIndex, "commands to the first tunnel");
+        assertEquals(3, firstPingIndex, "commands needed for the first tunnel");
         assertEquals(
                 5,
                 commands.stream()
                         .filter(command -> command.matches("fabric (server|peer) .*"))
                         .count(),
-                "commands to three managers and two peers");
+                "commands needed for three managers and two peers");
     }
 
     @Test

@@ -27,11 +27,11 @@ final class HostTerminal {
             + " && mount --bind \"$1/hosts\" /etc/hosts && cd \"$2/desk\" && exec bash -c \"$3\" 2>&1";
 
     /** Matches the last line that a manager or agent prints before it is ready. */
-    private static final Pattern READY_PATTERN =
-            Pattern.compile("(?m)^(.* rules the cluster|.* has a vote|.* serves again|Node .* starts again"
-                    + "|Joined cluster .*(\\nIt waits for approval)?).*\\n");
+    private static final Pattern READY_PATTERN = Pattern.compile("(?m)^(The admin credential is in "
+            + "|Manager \\S+ (has joined cluster|is running at revision) |Starting node \\S+ on "
+            + "|Joined cluster .*(\\nThis node is pending)?).*\\n");
 
-    private static final Pattern WAITING_PATTERN = Pattern.compile("(?m)^waiting for .*\\n");
+    private static final Pattern WAITING_PATTERN = Pattern.compile("(?m)^[Ww]aiting for .*\\n");
 
     private final String name;
     private final NamespaceHost host;
@@ -100,7 +100,7 @@ final class HostTerminal {
         daemonEnvironment.put("FABRIC_JAVA_OPTS", "-Dfabric.terminal=true");
         daemonEnvironment.put("NO_COLOR", "1");
         host.start(daemonEnvironment, shellCommand(command));
-        return Await.value("'" + command + "' on " + name + " serves", () -> {
+        return Await.value("'" + command + "' on " + name + " to become ready", () -> {
             OptionalInt exitStatus = host.exitStatus();
             String text = host.output();
             return exitStatus.isPresent()
@@ -116,7 +116,7 @@ final class HostTerminal {
     /** Sends SIGTERM to the running daemon and waits for it to exit. */
     void interrupt() {
         if (!host.isRunning()) {
-            throw new LabException("nothing runs on " + name);
+            throw new LabException("no daemon is running on " + name);
         }
         host.process().destroy();
         host.awaitExit();

@@ -67,7 +67,7 @@ final class RunbookTest {
 
     private void runDocument(String name) throws IOException {
         MarkdownTranscript document = MarkdownTranscript.read(Path.of("..", "docs", name));
-        assertEquals(List.of(), document.orphanedLines(), "code that belongs to no command");
+        assertEquals(List.of(), document.orphanedLines(), "code blocks that are not part of any command");
         List<String> failures = new ArrayList<>();
         try (TranscriptRunner runner = new TranscriptRunner(document.hosts())) {
             String section = "";
@@ -113,6 +113,6 @@ final class RunbookTest {
             updatedEntries.put(entry, entry.with(result.command(), result.lines()));
             return "";
         }
-        return matches ? "" : "printed:\n" + output;
+        return matches ? "" : "actual output:\n" + output;
     }
 }

@@ -50,13 +50,14 @@ final class StageCoverageTest {
             Set<String> tags = new TreeSet<>();
             testSources(module).forEach(file -> tags.addAll(matches("@[\\w.]*\\bTag\\((.+?)\\)", read(file))));
             for (String call : matches("\\bsuite ('[^']+' \\S+|\\S+ \\S+)", stages)) {
-                assertFalse(call.matches(".*& *[^! ].*"), "this selects only a part of each tag: suite " + call);
+                assertFalse(
+                        call.matches(".*& *[^! ].*"), "tag expression selects only some tests of a tag: suite " + call);
                 int split = call.lastIndexOf(' ');
                 if (isInReactor(module, matches("([\\w-]+)", call.substring(split)))) {
                     matches("(?<![!\\w])(\\w+)", call.substring(0, split)).forEach(tag -> tags.remove('"' + tag + '"'));
                 }
             }
-            assertEquals(Set.of(), tags, "tags of " + name(module) + " that no 'suite' in .ci/stages selects there");
+            assertEquals(Set.of(), tags, "tags in " + name(module) + " that no 'suite' in .ci/stages selects");
         }
     }
 
@@ -77,7 +78,8 @@ final class StageCoverageTest {
         Set<String> benchmarks = new TreeSet<>();
         for (Path file : list(ROOT.resolve("scale-tests/src/main/java/io/wgfabric/scale/bench"))) {
             // The other main classes in this package are servers and clients that the benchmarks start.
-            if (read(file).contains("void main(") && read(file).matches("(?s).*(Run\\.begin\\(|\\bTable\\b).*")) {
+            if (read(file).contains("void main(")
+                    && read(file).matches("(?s).*(BenchmarkRun\\.begin\\(|\\bMarkdownTable\\b).*")) {
                 benchmarks.add(name(file).replace(".java", ""));
             }
         }

@@ -17,7 +17,13 @@ final class TranscriptMatcher {
     private static final String ELLIPSIS = "...";
 
     /** Matches progress lines, which are printed only if a step takes seconds, as it can on a busy host. */
-    private static final Pattern PROGRESS = Pattern.compile("(the state is here, )?waiting for .*");
+    private static final Pattern PROGRESS = Pattern.compile("[Ww]aiting for .*");
+
+    /**
+     * Matches the rows of {@code fabric doctor}, including wrapped lines, that depend on the WireGuard backend: the
+     * userspace one has more prerequisites than the kernel one.
+     */
+    private static final Pattern BACKEND_ROW = Pattern.compile("(?m)^(wireguard|tun|limits) +ok .*(\\n +\\S.*)*");
 
     private static final Map<Pattern, String> NORMALIZATIONS = normalizations();
 
@@ -25,8 +31,6 @@ final class TranscriptMatcher {
 
     private static Map<Pattern, String> normalizations() {
         Map<Pattern, String> rules = new LinkedHashMap<>();
-        // These lines depend on the WireGuard backend: the userspace one has more prerequisites than the kernel one.
-        rules.put(Pattern.compile("^(wireguard|tun|limits) +ok .*"), "");
         rules.put(Pattern.compile("\\((wireguard-go|kernel)\\b[^)]*\\)"), "(WIREGUARD)");
         rules.put(Pattern.compile("\\b[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z"), "TIME");
         rules.put(Pattern.compile("\\b([a-z])-[0-9a-v]{13}\\b"), "$1-ID");
@@ -65,7 +69,8 @@ final class TranscriptMatcher {
      */
     private static List<String> normalize(List<String> lines) {
         List<String> normalized = new ArrayList<>();
-        for (String line : lines) {
+        String output = BACKEND_ROW.matcher(String.join("\n", lines)).replaceAll("");
+        for (String line : output.lines().toList()) {
             String text = line;
             for (Map.Entry<Pattern, String> rule : NORMALIZATIONS.entrySet()) {
                 text = rule.getKey().matcher(text).replaceAll(rule.getValue());

@@ -40,10 +40,10 @@ final class TranscriptMatcherTest {
 
     @Test
     void allowsExtraButNotMissingProgressLines() {
-        String joined = "Manager m3 has joined and has a vote.";
+        String joined = "Manager m3 has joined as a voter.";
         List<String> withProgress = List.of(
-                "waiting for a majority of the managers, all of which are connected",
-                "the state is here, waiting for a vote",
+                "waiting for a majority of the managers to respond (all are connected)",
+                "waiting for promotion to voter; the replica has caught up",
                 joined);
 
         assertTrue(TranscriptMatcher.matches(List.of(joined), withProgress));

@@ -32,7 +32,7 @@ final class TranscriptRunner implements AutoCloseable {
     private static final Pattern DAEMON_COMMAND =
             Pattern.compile("fabric (server (init|join|run)|peer (join|run))\\b.*");
 
-    private static final Pattern WAITING_LINE = Pattern.compile("waiting for .*");
+    private static final Pattern WAITING_LINE = Pattern.compile("[Ww]aiting for .*");
 
     /** Matches read-only commands, which are retried until the cluster has converged. */
     private static final Pattern READ_ONLY_COMMAND =
@@ -65,7 +65,7 @@ final class TranscriptRunner implements AutoCloseable {
             prepare(names);
         } catch (IOException | RuntimeException e) {
             network.close();
-            throw new LabException("no machines could be made: " + e.getMessage(), e);
+            throw new LabException("failed to create the test hosts: " + e.getMessage(), e);
         }
     }
 
@@ -92,7 +92,7 @@ final class TranscriptRunner implements AutoCloseable {
     private HostTerminal terminal(String name) {
         HostTerminal terminal = terminals.get(name);
         if (terminal == null) {
-            throw new LabException("there is no machine " + name);
+            throw new LabException("host not found: " + name);
         }
         return terminal;
     }

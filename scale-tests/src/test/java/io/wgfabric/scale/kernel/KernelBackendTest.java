@@ -48,7 +48,7 @@ final class KernelBackendTest {
         process.descendants().forEach(ProcessHandle::destroyForcibly);
         process.destroyForcibly();
         String log = String.join("\n", Files.readAllLines(output));
-        assertTrue(exited, () -> command[0] + " did not end in " + timeoutSeconds + " s: " + log);
+        assertTrue(exited, () -> command[0] + " timed out after " + timeoutSeconds + " s: " + log);
         assertEquals(0, process.exitValue(), log);
         return output;
     }
@@ -88,7 +88,9 @@ final class KernelBackendTest {
         assertEquals(List.of("m1 1", "p1 1", "p2 1"), results.get("kind"), log);
         assertTrue(results.getOrDefault("backend", List.of("")).get(0).startsWith("kernel"), log);
         assertEquals(
-                18, results.getOrDefault("mesh", List.of()).size(), "each to each, itself too, over both families");
+                18,
+                results.getOrDefault("mesh", List.of()).size(),
+                "every node must reach every node, including itself, over IPv4 and IPv6");
         assertNoPacketLoss(results.getOrDefault("rotation", List.of()), 4);
         assertNoPacketLoss(results.getOrDefault("restart", List.of()), 2);
         assertEquals(List.of("p1"), results.get("same-interface"), log);
@@ -100,7 +102,7 @@ final class KernelBackendTest {
         assertEquals(List.of("0"), results.get("in-clear"), log);
         assertTrue(
                 Long.parseLong(results.getOrDefault("sent-bytes", List.of("")).get(0)) < MAX_SENT_BYTES,
-                "packets went round: " + log);
+                "too many bytes sent, which indicates a routing loop: " + log);
         assertNoPacketLoss(results.getOrDefault("quarantine", List.of()), 2);
         assertEquals(List.of("p2"), results.get("key-was-there"), log);
         assertEquals(List.of("p2"), results.get("silent"), log);
@@ -112,7 +114,7 @@ final class KernelBackendTest {
         assertEquals(expectedFlows, flows.size());
         for (String flow : flows) {
             String[] fields = flow.split(" ", -1);
-            assertTrue(Integer.parseInt(fields[1]) > 20, "there was traffic: " + flow);
+            assertTrue(Integer.parseInt(fields[1]) > 20, "too few packets sent: " + flow);
             assertEquals("0", fields[2], flow);
         }
     }

@@ -30,11 +30,11 @@ abstract class AbstractAddressChangeTest extends NamespaceTestBase {
     AbstractAddressChangeTest(boolean useHostname) {
         super(
                 FabricCluster.of(1, 2).withRoutedNetwork().startEmpty(),
-                "moves",
-                "by name",
-                "all pairs, worst",
-                "manager heard, median",
-                "worst");
+                "moved node",
+                "by hostname",
+                "full mesh, max",
+                "netmap received, median",
+                "max");
         this.useHostname = useHostname;
         hosts.forEach(host -> host.setHostsEntry(MANAGER_HOSTNAME, manager.address()));
         manager.launch(

@@ -77,7 +77,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
     private final List<ConnectionProbe> probes = new ArrayList<>();
 
     AccessPolicyEnforcementTest() {
-        super(2, "way", "while", "tried", "open", "passed but should not", "refused but should pass");
+        super(2, "path", "event", "probes", "allowed", "wrongly allowed", "wrongly denied");
         nodes.forEach(to -> addProbes(
                 to.name(),
                 to.overlayAddresses(),
@@ -109,7 +109,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
 
     private void awaitPacketFilters() {
         await(
-                "the rules are in force",
+                "all nodes to install their packet filter",
                 () -> nodes.stream()
                         .allMatch(node -> node.run("nft", "list", "table", "inet", "wgfabric_wgf0")
                                 .ok()));
@@ -146,7 +146,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
                             .asBoolean(),
                     explainPath);
         }
-        assertEnforcedDuringAllEvents("mesh, exit");
+        assertEnforcedDuringAllEvents("mesh with exit node");
     }
 
     @Order(3)
@@ -174,23 +174,23 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
     private void awaitNoDirectPaths() {
         probes.removeIf(probe -> probe.to().equals("internet"));
         await(
-                "no pair is direct",
+                "all pairs to leave their direct path",
                 () -> cluster.peers().stream()
                         .noneMatch(peer -> cluster.peers().stream().anyMatch(peer::isDirect)));
     }
 
     private void assertEnforcedDuringAllEvents(String path) {
         await(
-                "what is open answers",
+                "all allowed connections to succeed",
                 () -> probes.stream().filter(ConnectionProbe::isAllowed).allMatch(ConnectionProbe::connects));
-        assertEnforcedDuring(path, "nothing else happens", () -> {});
-        assertEnforcedDuring(path, "the keys of db rotate", () -> cluster.rotateKeys(db));
-        assertEnforcedDuring(path, "all firewalls are reloaded", () -> {
+        assertEnforcedDuring(path, "steady state", () -> {});
+        assertEnforcedDuring(path, "key rotation on db", () -> cluster.rotateKeys(db));
+        assertEnforcedDuring(path, "firewall reload on all nodes", () -> {
             nodes.forEach(node -> node.host().nft("flush ruleset"));
             awaitPacketFilters();
         });
-        assertEnforcedDuring(path, "the agent of db is killed", db::kill);
-        assertEnforcedDuring(path, "it starts again", () -> {
+        assertEnforcedDuring(path, "agent crash on db", db::kill);
+        assertEnforcedDuring(path, "agent restart on db", () -> {
             db.restart();
             assertTrue(receivesNetmapUpdate(List.of(db)));
         });

@@ -13,10 +13,9 @@ import java.util.List;
  * host; and {@code $POOL}, the cluster's IPv4 pool.
  */
 public enum CoexistingSoftware {
-    NFTABLES(
-            "nftables' service is reloaded", List.of("nft"), List.of("nftables.conf"), "", "nft -f /etc/nftables.conf"),
+    NFTABLES("nftables service reloads", List.of("nft"), List.of("nftables.conf"), "", "nft -f /etc/nftables.conf"),
 
-    NFTABLES_CLOSED("a firewall that forwards nothing", List.of("nft"), List.of("nftables.conf"), "", """
+    NFTABLES_CLOSED("firewall drops all forwarded traffic", List.of("nft"), List.of("nftables.conf"), "", """
             cat >/etc/nftables.conf <<END
             flush ruleset
             table inet filter {
@@ -60,7 +59,7 @@ public enum CoexistingSoftware {
             until nmcli general status; do sleep 0.2; done
             """),
 
-    DHCLIENT("dhclient brings another address", List.of("dhclient", "dnsmasq"), List.of("resolv.conf"), """
+    DHCLIENT("dhclient changes the address", List.of("dhclient", "dnsmasq"), List.of("resolv.conf"), """
             line=$(ip route get $SELF | sed 's/.* dev \\([^ ]*\\) .*/\\1/;q')
             ip addr add 198.18.0.1/24 dev $line
             dnsmasq --port=0 --interface=$line --bind-interfaces --dhcp-range=198.18.0.50,198.18.0.60,1h \\
@@ -94,7 +93,7 @@ public enum CoexistingSoftware {
             """),
 
     WG_QUICK(
-            "wg-quick, a full tunnel",
+            "wg-quick full tunnel",
             List.of("wg-quick"),
             List.of(),
             """
@@ -108,7 +107,7 @@ public enum CoexistingSoftware {
             """,
             "wg-quick up $LAB/vpnc.conf; ping -c 1 -W 5 $WEB"),
 
-    OPENVPN("OpenVPN, a full tunnel", List.of("openvpn"), List.of(), """
+    OPENVPN("OpenVPN full tunnel", List.of("openvpn"), List.of(), """
             openvpn --genkey secret $LAB/key
             openvpn --dev tun --ifconfig 172.30.2.1 172.30.2.2 --secret $LAB/key --cipher AES-256-CBC --log $LAB/server.log --daemon
             """, """
@@ -118,7 +117,7 @@ public enum CoexistingSoftware {
             until ping -c 1 -W 1 172.30.2.1; do :; done
             """),
 
-    OPENVPN_POOL("OpenVPN with a route for the fabric's pool", List.of("openvpn"), List.of(), """
+    OPENVPN_POOL("OpenVPN with a route for the address pool", List.of("openvpn"), List.of(), """
             openvpn --genkey secret $LAB/key
             openvpn --dev tun --ifconfig 172.30.2.1 172.30.2.2 --secret $LAB/key --cipher AES-256-CBC --log $LAB/server.log --daemon
             """, """
@@ -140,7 +139,7 @@ public enum CoexistingSoftware {
      * Uses strongSwan's userspace ESP, because not every test kernel supports ESP. The rules and routes are the same.
      */
     STRONGSWAN(
-            "strongSwan, a full tunnel",
+            "strongSwan full tunnel",
             List.of("ipsec", "/usr/lib/ipsec/charon"),
             List.of("ipsec.conf", "ipsec.secrets", "strongswan.conf"),
             """
@@ -191,7 +190,7 @@ public enum CoexistingSoftware {
             until ping -c 1 -W 1 192.168.99.1; do :; done
             """),
 
-    TAILSCALE("the rules that Tailscale's agent sets", List.of("iptables"), List.of(), "", """
+    TAILSCALE("Tailscale routing and firewall rules", List.of("iptables"), List.of(), "", """
             ip tuntap add tailscale0 mode tun
             ip addr add 100.101.102.103/32 dev tailscale0
             ip link set tailscale0 up
@@ -206,7 +205,7 @@ public enum CoexistingSoftware {
             """),
 
     TAILSCALE_EXIT(
-            "the rules that Tailscale's agent sets for an exit node",
+            "Tailscale rules with an exit node",
             List.of("iptables", "wg-quick"),
             List.of(),
             """
@@ -223,11 +222,11 @@ public enum CoexistingSoftware {
             ip route add default dev tailscale0 table 52
             ping -c 1 -W 5 $WEB
             """),
-    PROVIDER("the provider's network inside 100.64.0.0/10", List.of(), List.of(), "", """
+    PROVIDER("ISP subnet within 100.64.0.0/10", List.of(), List.of(), "", """
             ip addr add 100.70.1.2/10 dev eth0
             """),
 
-    IPV6_OFF("IPv6 is switched off", List.of("sysctl"), List.of(), "", """
+    IPV6_OFF("IPv6 is disabled", List.of("sysctl"), List.of(), "", """
             sysctl -w net.ipv6.conf.all.disable_ipv6=1 net.ipv6.conf.default.disable_ipv6=1
             """),
 
@@ -235,7 +234,7 @@ public enum CoexistingSoftware {
             for each in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 1 >$each; done
             """),
 
-    MTU("an MTU of 1,400", List.of(), List.of(), "", "ip link set eth0 mtu 1400");
+    MTU("MTU of 1,400", List.of(), List.of(), "", "ip link set eth0 mtu 1400");
 
     private final String title;
     private final String programs;

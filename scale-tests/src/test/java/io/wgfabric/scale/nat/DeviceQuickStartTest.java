@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 @Tag("smoke")
 final class DeviceQuickStartTest extends NamespaceTestBase {
     DeviceQuickStartTest() {
-        super(1, "step", "takes");
+        super(1, "step", "duration");
     }
 
     @Test
@@ -23,12 +23,16 @@ final class DeviceQuickStartTest extends NamespaceTestBase {
         String ping = "mount --bind /run/resolv.conf /etc/resolv.conf; RES_OPTIONS=timeout:1 ping -c 1 -W 1 m1";
         table.addRow(
                 "ping m1",
-                await("the server answers", () -> phone.run("sh", "-ec", ping).ok()));
+                await(
+                        "m1 to reply to a ping by name",
+                        () -> phone.run("sh", "-ec", ping).ok()));
         advertiseAndApprove(cluster.manager(), "0.0.0.0/0");
         assertTrue(cluster.manager()
                 .runCli("device", "add", "laptop", "--exit", "--qr")
                 .matches("(?s).*AllowedIPs = 0.0.0.0/0.*▀.*"));
         cluster.runCliJson("device", "remove", "phone");
-        await("the phone is cut off", () -> !phone.reaches(cluster.manager().v4()));
+        await(
+                "the removed device to lose access",
+                () -> !phone.reaches(cluster.manager().v4()));
     }
 }

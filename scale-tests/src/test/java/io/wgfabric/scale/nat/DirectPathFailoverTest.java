@@ -38,7 +38,12 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
     private final FabricNode b = addPeer("b");
 
     DirectPathFailoverTest() {
-        super(2, "rule at", "silence; at rest until both know", "direct again after", "on the way back");
+        super(
+                2,
+                "blocked at",
+                "outage (idle: detection time)",
+                "direct path restored after",
+                "pings during switchback");
         installCleartextCounter(network.backbone(), a);
     }
 
@@ -59,7 +64,7 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
             PingStats stats = recoveryPings.stop();
             table.addRow(
                     blockingNode + (incoming ? ", incoming" : ", outgoing"), outages.get(round), recoveryTime, stats);
-            assertTrue(stats.lost() <= 1, "at most the packet that is on its way: " + stats);
+            assertTrue(stats.lost() <= 1, "switching back may lose only the packet in flight: " + stats);
         }
         checkLatency("failover to a relay, median", 3, Durations.median(outages));
         checkLatency("failover to a relay, worst", 6, Durations.max(outages));
@@ -72,7 +77,7 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
         for (int round = 0; round < ROUNDS; round++) {
             FabricNode blockingNode = round % 2 == 0 ? a : b;
             Duration detectionTime = blockDirectPath(blockingNode, true);
-            table.addRow(blockingNode + ", at rest", detectionTime, unblockDirectPath(blockingNode), "-");
+            table.addRow(blockingNode + ", idle", detectionTime, unblockDirectPath(blockingNode), "-");
             checkLatency("an idle path is detected as dead", 15, detectionTime);
         }
     }
@@ -84,11 +89,11 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
                         incoming ? "prerouting" : "output",
                         incoming ? "saddr" : "daddr",
                         (blockingNode == a ? b : a).address()));
-        return await("both leave the dead way", () -> !a.isDirect(b) && !b.isDirect(a));
+        return await("both peers to abandon the blocked direct path", () -> !a.isDirect(b) && !b.isDirect(a));
     }
 
     private Duration unblockDirectPath(FabricNode blockingNode) {
         blockingNode.host().nft("delete table inet lab-between");
-        return await("the two meet again", () -> a.isDirect(b) && b.isDirect(a));
+        return await("both peers to restore the direct path", () -> a.isDirect(b) && b.isDirect(a));
     }
 }

@@ -62,7 +62,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
     private final Map<String, FabricNode> nodes = new TreeMap<>();
 
     DnsResolutionTest() {
-        super(2, "host has", "managers", "program", "names", "ms each, with its start");
+        super(2, "resolver", "managers", "program", "names", "ms per name, including startup");
         String startDnsmasq = "dnsmasq -R -h -u root -x /run/dnsmasq.pid --address=/#/ --address=/$1/$2";
         network.add("public", PUBLIC_DNS).sh(startDnsmasq, "www.example.org", "192.0.2.80");
         db.host().sh(startDnsmasq, "wiki.corp.example", "10.3.1.80");
@@ -71,7 +71,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
             host.installPackage(resolver);
             host.sh(script, PUBLIC_DNS);
             await(
-                    resolver + " answers",
+                    resolver + " to resolve a public name",
                     () -> host.run("dig", "+short", "www.example.org").out().equals("192.0.2.80\n"));
             nodes.put(resolver, cluster.addPeer(host));
         });
@@ -87,7 +87,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
     private static void awaitOutput(Collection<FabricNode> hosts, String command, Object expected) {
         for (FabricNode node : hosts) {
             await(
-                    command + " on " + node + " gives '" + expected + "'",
+                    command + " on " + node + " to print '" + expected + "'",
                     () -> node.host().sh(command + " | sed '$!d; s/ .*//'").equals(expected.toString()));
         }
     }
@@ -135,9 +135,9 @@ final class DnsResolutionTest extends NamespaceTestBase {
                 .forEach(n -> cluster.restClient()
                         .sendWithRetry("POST", "/v1/dns/records", Map.of("name", "r" + n, "target", "db")));
         awaitOutput(nodes.values(), "getent ahostsv4 r" + (RECORDS - 1), db.v4());
-        resolveAllRecords("alive");
+        resolveAllRecords("up");
         cluster.managers().forEach(FabricNode::kill);
-        resolveAllRecords("dead");
+        resolveAllRecords("down");
         cluster.restart(cluster.managers());
     }
 
@@ -199,7 +199,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
             assertEquals(
                     7,
                     node.run("curl", "-s", "--noproxy", "*", "http://db:9/").status(),
-                    "curl finds the name, and is refused there");
+                    "curl must resolve the name and then fail to connect");
         });
     }
 

@@ -62,7 +62,7 @@ final class ExitNodeTest extends NamespaceTestBase {
     private long leakBaseline;
 
     ExitNodeTest() {
-        super(2, "step", "measured");
+        super(2, "step", "result");
         exitNode.host().sh("set -- $(ip -o route get $1); ip addr add 2001:db8:77::1/64 dev $3 nodad", WEB);
         web.sh("ip addr add $1/64 dev eth0 nodad; ip route replace default via 2001:db8:77::1", WEB_V6);
         web.nft(SOURCE_COUNTERS.formatted("169.254.2.1", "2001:db8:77::1"));
@@ -79,12 +79,12 @@ final class ExitNodeTest extends NamespaceTestBase {
     }
 
     private Duration awaitInternetReachable() {
-        return Await.until("the internet answers", () -> peer.reaches(WEB, WEB_V6));
+        return Await.until("the internet host to become reachable", () -> peer.reaches(WEB, WEB_V6));
     }
 
     private void awaitInternetUnreachable() {
         await(
-                "the internet is silent",
+                "the internet host to become unreachable",
                 () -> peer.unreachable(List.of(WEB, WEB_V6)).size() == 2);
     }
 
@@ -114,7 +114,7 @@ final class ExitNodeTest extends NamespaceTestBase {
         advertiseAndApprove(exitNode, DEFAULT_ROUTES);
         assertFalse(Await.poll(Duration.ofSeconds(6), () -> peer.reaches(WEB)));
         assertEquals(rulesWithoutExitNode, routingRules());
-        table.addRow("the peer asks for the exit node", selectExitNode());
+        table.addRow("exit node selected", selectExitNode());
         assertEquals(0, web.countedPackets("lab-arrivals"));
     }
 
@@ -123,7 +123,7 @@ final class ExitNodeTest extends NamespaceTestBase {
     void keyRotationLosesNoPackets() {
         PingStats stats =
                 peer.startPing(WEB).measureDuring(() -> List.of(peer, exitNode).forEach(cluster::rotateKeys));
-        table.addRow("the keys of both ends rotate", stats);
+        table.addRow("key rotation at both ends", stats);
         assertEquals(0, stats.lost());
         assertTrue(peer.reaches(WEB, WEB_V6));
     }
@@ -133,15 +133,15 @@ final class ExitNodeTest extends NamespaceTestBase {
     void blocksInternetButNotManagersWhileExitNodeIsDown() {
         PingStream pings = peer.startPing(WEB);
         exitNode.disconnect();
-        await("the exit node is missed", () -> hasStatus(exitNode, "offline"));
+        await("the exit node to be reported offline", () -> hasStatus(exitNode, "offline"));
         peer.kill();
-        await("the peer is missed", () -> !hasStatus(peer, "online"));
+        await("the killed peer to stop being reported online", () -> !hasStatus(peer, "online"));
         peer.relaunch();
-        await("the new agent is heard", () -> hasStatus(peer, "online"));
+        await("the restarted peer to be reported online", () -> hasStatus(peer, "online"));
         awaitInternetUnreachable();
         pings.close();
         exitNode.reconnect();
-        table.addRow("it is plugged in again", awaitInternetReachable());
+        table.addRow("exit node reconnected", awaitInternetReachable());
     }
 
     @Order(4)
@@ -150,7 +150,7 @@ final class ExitNodeTest extends NamespaceTestBase {
         host.powerOff();
         awaitInternetUnreachable();
         peer.relaunch();
-        table.addRow("agent and interface are killed, and start", awaitInternetReachable());
+        table.addRow("agent and interface killed and restarted", awaitInternetReachable());
     }
 
     @Order(5)
@@ -165,20 +165,20 @@ final class ExitNodeTest extends NamespaceTestBase {
     @Order(6)
     @Test
     void blocksInternetWhilePeerIsQuarantined() {
-        cluster.runCliJson("node", "quarantine", peer.name(), "--reason", "odd traffic");
+        cluster.runCliJson("node", "quarantine", peer.name(), "--reason", "suspicious traffic");
         awaitInternetUnreachable();
         cluster.runCliJson("node", "release", peer.name());
-        table.addRow("the peer is released from a quarantine", awaitInternetReachable());
+        table.addRow("peer released from quarantine", awaitInternetReachable());
     }
 
     @Order(7)
     @Test
     void deselectingExitNodeRestoresDefaultRoute() {
         peer.runCli("peer", "exit", "off");
-        await("the rules are as before", () -> routingRules().equals(rulesWithoutExitNode));
+        await("the exit node routing rules to be removed", () -> routingRules().equals(rulesWithoutExitNode));
         assertTrue(host.sh("ip route get $1", WEB).contains(" dev eth0 "));
         awaitInternetUnreachable();
-        assertTrue(host.countedPackets("lab-leak") > leakBaseline, "packets on the own line are counted");
+        assertTrue(host.countedPackets("lab-leak") > leakBaseline, "leak counter must count packets on the uplink");
         leakBaseline = host.countedPackets("lab-leak");
     }
 
@@ -188,6 +188,8 @@ final class ExitNodeTest extends NamespaceTestBase {
         selectExitNode();
         peer.runCli("peer", "leave");
         host.awaitExit();
-        await("the rules are as before the join", () -> routingRules().equals(rulesBeforeJoin));
+        await(
+                "the routing rules from before the join to be restored",
+                () -> routingRules().equals(rulesBeforeJoin));
     }
 }

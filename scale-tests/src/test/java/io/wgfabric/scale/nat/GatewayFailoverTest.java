@@ -44,7 +44,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
             IntStream.range(0, DEVICES).mapToObj(n -> addHost("phone-" + n)).toList();
 
     GatewayFailoverTest() {
-        super(1, "story", "devices", "silence: median", "worst");
+        super(1, "scenario", "devices", "median outage", "max outage");
     }
 
     private FabricNode addHub(String name) {
@@ -119,7 +119,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
         network.addAddress(oldServer, FLOATING_IP);
         wgQuickUp(oldServer, file);
         awaitAllReach(SERVER);
-        checkLatency("server migration", 30, measureOutage("the old server is replaced", SERVER, () -> {
+        checkLatency("server migration", 30, measureOutage("old server replaced by gateways", SERVER, () -> {
             System.out.println(
                     cluster.manager().runCli("device", "import", file, "--gateway", "gw-1", "--gateway", "gw-2"));
             oldServer.powerOff();
@@ -135,7 +135,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
         assertEquals(
                 Duration.ZERO,
                 measureOutage(
-                        "all keys of the mesh rotate",
+                        "key rotation on all nodes",
                         db.v4(),
                         () -> cluster.nodes().forEach(cluster::rotateKeys)));
     }
@@ -146,8 +146,8 @@ final class GatewayFailoverTest extends NamespaceTestBase {
         checkLatency(
                 "gateway failover",
                 20,
-                measureOutage("a gateway dies, the other one calls", db.v4(), firstGateway.host()::powerOff));
-        assertEquals(Duration.ZERO, measureOutage("it comes back", db.v4(), () -> restartGateway(firstGateway)));
+                measureOutage("gateway crash, other gateway takes over", db.v4(), firstGateway.host()::powerOff));
+        assertEquals(Duration.ZERO, measureOutage("gateway restart", db.v4(), () -> restartGateway(firstGateway)));
     }
 
     @Order(4)
@@ -158,7 +158,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
         checkLatency(
                 "gateway failover by DNS",
                 30,
-                measureOutage("a gateway dies, the name is looked up again", db.v4(), () -> {
+                measureOutage("gateway crash, devices re-resolve the endpoint", db.v4(), () -> {
                     secondGateway.host().powerOff();
                     devices.forEach(device ->
                             device.sh("wg set home peer $(wg show home peers) endpoint vpn.example.org:51900"));
@@ -174,7 +174,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
         checkLatency(
                 "gateway failover by floating address",
                 30,
-                measureOutage("a gateway dies, its address moves", db.v4(), () -> {
+                measureOutage("gateway crash, floating IP moves", db.v4(), () -> {
                     firstGateway.host().powerOff();
                     network.addAddress(secondGateway.host(), FLOATING_IP);
                 }));

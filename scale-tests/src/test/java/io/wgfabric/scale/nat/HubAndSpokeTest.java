@@ -24,7 +24,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     private final Address printer = addHostBehind(router, "10.3.1.2");
 
     HubAndSpokeTest() {
-        super(3, "story", "measured");
+        super(3, "scenario", "result");
         switchTopology("hub");
     }
 
@@ -32,7 +32,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
         cluster.runCliJson("mesh", "set", "--topology", topology);
         boolean direct = topology.equals("mesh");
         await(
-                "a topology of " + topology,
+                "the " + topology + " topology to take effect",
                 () -> spoke.isDirect(router) == direct
                         && router.isDirect(spoke) == direct
                         && spoke.reaches(router.v4()));
@@ -58,7 +58,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     void spokesCommunicateThroughHub() {
         assertEquals(
                 0,
-                pingDuring("nothing happens", () -> Await.sleep(Duration.ofSeconds(3)))
+                pingDuring("steady state", () -> Await.sleep(Duration.ofSeconds(3)))
                         .lost());
     }
 
@@ -68,7 +68,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
         router.runCli("peer", "offer", "10.3.1.0/24");
         assertFalse(spoke.reaches(printer));
         approveRoutes(router, "10.3.1.0/24");
-        table.addRow("a network behind a spoke is approved", spoke.machine().awaitPing(printer));
+        table.addRow("spoke subnet route approved", spoke.machine().awaitPing(printer));
         assertEquals(
                 0,
                 spoke.startPing(printer)
@@ -83,7 +83,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
         Address unapprovedHost =
                 network.addBehind(hub.host(), "secret", "10.4.1.2").address();
         String allowed = String.join(",", Shell.args(spoke.allowedIps(hub), unapprovedHost));
-        pingDuring("a network that is not approved", () -> {
+        pingDuring("route to an unapproved subnet", () -> {
             spoke.host()
                     .sh(
                             "ip route replace $1 dev wgf0; wg set wgf0 peer $2 allowed-ips $3",
@@ -99,12 +99,12 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     void keyRotationLosesNoPackets() {
         assertEquals(
                 0,
-                pingDuring("a spoke's keys rotate", () -> cluster.rotateKeys(spoke))
+                pingDuring("spoke key rotation", () -> cluster.rotateKeys(spoke))
                         .lost());
         assertEquals(
                 0,
                 pingDuring(
-                                "the hub's keys rotate",
+                                "hub key rotation",
                                 () -> cluster.rotateKeys(activeHub().orElseThrow()))
                         .lost());
     }
@@ -117,10 +117,12 @@ final class HubAndSpokeTest extends NamespaceTestBase {
         checkLatency(
                 "hub failover",
                 20,
-                pingDuring("the hub's cable is pulled", primaryHub::disconnect).longestOutage());
-        pingDuring("it is plugged in again", () -> {
+                pingDuring("hub disconnected", primaryHub::disconnect).longestOutage());
+        pingDuring("hub reconnected", () -> {
             primaryHub.reconnect();
-            await("it carries again", () -> activeHub().equals(Optional.of(primaryHub)));
+            await(
+                    "the spoke to fail back to the original hub",
+                    () -> activeHub().equals(Optional.of(primaryHub)));
         });
     }
 
@@ -130,11 +132,13 @@ final class HubAndSpokeTest extends NamespaceTestBase {
         checkLatency(
                 "switch from hub to mesh",
                 2,
-                pingDuring("hub becomes mesh", () -> switchTopology("mesh")).longestOutage());
+                pingDuring("switch from hub to mesh", () -> switchTopology("mesh"))
+                        .longestOutage());
         checkLatency(
                 "switch from mesh to hub",
                 2,
-                pingDuring("mesh becomes hub", () -> switchTopology("hub")).longestOutage());
+                pingDuring("switch from mesh to hub", () -> switchTopology("hub"))
+                        .longestOutage());
     }
 
     @Order(7)
@@ -142,11 +146,11 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     void quarantinedSpokeIsIsolated() {
         Set<Address> addresses = new HashSet<>(spoke.overlayAddresses());
         cluster.managers().forEach(hub -> addresses.add(hub.v4()));
-        cluster.runCliJson("node", "quarantine", router.name(), "--reason", "odd traffic");
+        cluster.runCliJson("node", "quarantine", router.name(), "--reason", "suspicious traffic");
         table.addRow(
-                "a spoke is quarantined",
+                "spoke quarantined",
                 await(
-                        "it is cut off",
+                        "the quarantined spoke to be isolated",
                         () -> router.unreachable(addresses).equals(addresses) && !spoke.reaches(printer)));
         cluster.runCliJson("node", "release", router.name());
         spoke.machine().awaitPing(router.v4());

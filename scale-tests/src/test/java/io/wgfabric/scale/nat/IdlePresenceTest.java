@@ -30,7 +30,7 @@ final class IdlePresenceTest extends NamespaceTestBase {
             .toList();
 
     IdlePresenceTest() {
-        super(3, "at rest", "measured");
+        super(3, "idle cluster", "result");
         cluster.awaitMesh();
     }
 
@@ -64,24 +64,24 @@ final class IdlePresenceTest extends NamespaceTestBase {
     @Order(1)
     void nodesStayOnlineWithFewHeartbeats() {
         await(
-                "all are online",
+                "all nodes to be online",
                 () -> nodesWithStatus(cluster.managers(), status -> !status.equals("online"))
                         .isEmpty());
         int nodeCount = cluster.nodes().size();
         double[] heartbeatsPerNode = {0};
         // A node that is not idle sends five heartbeats in this interval, plus one or two to a second manager.
-        Await.until("each node sends one heartbeat to each of two managers", () -> {
+        Await.until("the heartbeat rate to drop to one per interval to each of two managers", () -> {
             double before = heartbeatCount();
             assertFalse(
                     Await.poll(
                             PresenceTracker.IDLE_HEARTBEAT_INTERVAL,
                             () -> !nodesWithStatus(cluster.managers(), status -> !status.equals("online"))
                                     .isEmpty()),
-                    "a node is not online");
+                    "all nodes must stay online");
             heartbeatsPerNode[0] = (heartbeatCount() - before) / nodeCount;
             return heartbeatsPerNode[0] <= 2.5;
         });
-        table.addRow("heartbeats of a node in 25 s", "%.1f".formatted(heartbeatsPerNode[0]));
+        table.addRow("heartbeats per node in 25 s", "%.1f".formatted(heartbeatsPerNode[0]));
     }
 
     @Test
@@ -94,16 +94,16 @@ final class IdlePresenceTest extends NamespaceTestBase {
         long startNanos = System.nanoTime();
         for (FabricNode manager : cluster.managers()) {
             await(
-                    "both are offline",
+                    "p1 and p2 to be reported offline",
                     () -> nodesWithStatus(List.of(manager), "offline"::equals).equals(Set.of("p1", "p2")));
         }
         Duration detectionTime = Durations.since(startNanos);
         disconnected.reconnect();
         frozen.unpause();
-        table.addRow("a pulled cable and a frozen agent show after", detectionTime);
+        table.addRow("time to detect a disconnected and a frozen node", detectionTime);
         checkLatency("failed nodes are reported offline", 15, detectionTime);
         await(
-                "both are back",
+                "p1 and p2 to be back online",
                 () -> nodesWithStatus(cluster.managers(), "offline"::equals).isEmpty());
     }
 
@@ -114,8 +114,8 @@ final class IdlePresenceTest extends NamespaceTestBase {
         FabricNode target = peers.get(3);
         source.runChecked("wg", "set", FabricNode.INTERFACE, "peer", target.publicKey(), "remove");
         try (PingStream pings = source.startPing(target.v4(), Duration.ofSeconds(1))) {
-            Duration restoreTime = await("the entry is back", () -> source.isDirect(target));
-            table.addRow("an entry that was removed is back after", restoreTime);
+            Duration restoreTime = await("the deleted peer entry to be restored", () -> source.isDirect(target));
+            table.addRow("time to restore a deleted peer entry", restoreTime);
             checkLatency("a deleted peer entry is restored", 7, restoreTime);
             pings.awaitReplies(1);
         }

@@ -48,7 +48,7 @@ abstract class NamespaceTestBase {
 
     @AfterAll
     final void tearDown() {
-        System.out.println(table + "logs: " + cluster.logDirectory());
+        System.out.println(table + "Logs: " + cluster.logDirectory());
         cluster.close();
     }
 

@@ -40,7 +40,7 @@ final class NatTraversalTest extends NamespaceTestBase {
     private int siteCount;
 
     NatTraversalTest() {
-        super(2, "story", "first answer", "direct", "measured");
+        super(2, "scenario", "first reply", "direct", "pings");
     }
 
     /** @param mapping the NAT's mapping behavior, or null for a host with a public address */
@@ -63,7 +63,7 @@ final class NatTraversalTest extends NamespaceTestBase {
         Duration firstReplyTime = second.awaitPing(firstPeer.v4());
         PingStats stats = secondPeer.startPing(firstPeer.v4()).measureDuring(event);
         table.addRow(scenario, firstReplyTime, isDirect(), stats);
-        assertEquals(!scenario.equals(RELAYED_SCENARIO), isDirect(), "whether they are direct in the end");
+        assertEquals(!scenario.equals(RELAYED_SCENARIO), isDirect(), "whether the pair ends up on a direct path");
         return stats;
     }
 
@@ -73,7 +73,7 @@ final class NatTraversalTest extends NamespaceTestBase {
     }
 
     private void awaitDirect() {
-        await("both ends are direct", this::isDirect);
+        await("both peers to use a direct path", this::isDirect);
     }
 
     /**
@@ -96,7 +96,7 @@ final class NatTraversalTest extends NamespaceTestBase {
     }
 
     @ParameterizedTest
-    @CsvSource({"both open,,", "one behind a NAT,INDEPENDENT,", "one symmetric,,DEPENDENT"})
+    @CsvSource({"both public,,", "one behind a NAT,INDEPENDENT,", "one symmetric,,DEPENDENT"})
     void connectsDirectlyWithoutLossIfOnePeerIsPublic(
             String scenario, @Nullable Mapping firstMapping, @Nullable Mapping secondMapping) {
         assertEquals(
@@ -131,7 +131,7 @@ final class NatTraversalTest extends NamespaceTestBase {
         checkLatency(
                 "NAT reboot",
                 MAX_OUTAGE_SECONDS,
-                connectPair("a NAT reboots", addSite(INDEPENDENT), addSite(INDEPENDENT), reboot)
+                connectPair("NAT reboot", addSite(INDEPENDENT), addSite(INDEPENDENT), reboot)
                         .longestOutage());
     }
 
@@ -142,8 +142,7 @@ final class NatTraversalTest extends NamespaceTestBase {
         checkLatency(
                 "address change",
                 MAX_OUTAGE_SECONDS,
-                connectPair("an address changes", addSite(null), roamingHost, move)
-                        .longestOutage());
+                connectPair("address change", addSite(null), roamingHost, move).longestOutage());
     }
 
     @Test
@@ -156,7 +155,7 @@ final class NatTraversalTest extends NamespaceTestBase {
         checkLatency(
                 "switch after the NAT type changes",
                 MAX_OUTAGE_SECONDS,
-                connectPair("NATs become direct", addSite(DEPENDENT), addSite(DEPENDENT), change)
+                connectPair("NATs stop being symmetric", addSite(DEPENDENT), addSite(DEPENDENT), change)
                         .longestOutage());
     }
 
@@ -181,9 +180,9 @@ final class NatTraversalTest extends NamespaceTestBase {
         advertiseAndApprove(router, "10.3.1.0/24");
         Duration firstReplyTime = client.machine().awaitPing(printer);
         PingStats stats = client.startPing(printer).measureDuring(() -> cluster.rotateKeys(router));
-        table.addRow("a network behind a peer, whose keys rotate", firstReplyTime, isDirect(), stats);
+        table.addRow("subnet route during key rotation", firstReplyTime, isDirect(), stats);
         assertEquals(0, stats.lost());
         approveRoutes(router, "none");
-        await("the printer is silent", () -> !client.reaches(printer));
+        await("the subnet to become unreachable", () -> !client.reaches(printer));
     }
 }

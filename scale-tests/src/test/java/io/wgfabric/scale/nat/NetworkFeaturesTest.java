@@ -49,7 +49,7 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
                 cluster.logDirectory().resolve(host.name() + "-socat-" + port + ".log"),
                 List.of("socat", "TCP4-LISTEN:" + port + ",fork,reuseaddr", "SYSTEM:echo $SOCAT_PEERADDR"));
         await(
-                "socat listens on " + host,
+                "socat to listen on " + host,
                 () -> !host.sh("ss -Hltn sport $1", port).isEmpty());
     }
 
@@ -69,13 +69,13 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
 
     private static Duration awaitConnection(FabricNode client, Object server, int port, Object expectedSource) {
         return await(
-                "%s connects to %s:%d from %s".formatted(client, server, port, expectedSource),
+                "%s to connect to %s:%d from %s".formatted(client, server, port, expectedSource),
                 () -> connect(client, server, port).equals(expectedSource.toString()));
     }
 
     private static Duration awaitNoConnection(FabricNode client, Object server, int port) {
         return await(
-                "%s cannot connect to %s:%d".formatted(client, server, port),
+                "connections from %s to %s:%d to fail".formatted(client, server, port),
                 () -> connect(client, server, port).equals(NO_CONNECTION));
     }
 
@@ -138,7 +138,7 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
         table.addRow(
                 "policy set",
                 await(
-                        "db has installed its filter",
+                        "db to install its packet filter",
                         () -> db.run("nft", "list", "table", "inet", "wgfabric_wgf0")
                                 .out()
                                 .contains(Integer.toString(POSTGRES))));
@@ -178,19 +178,20 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
 
         table.addRow(
                 "hub topology",
-                await("the spokes drop their direct path", () -> !web.isDirect(db) && !db.isDirect(web)));
+                await("the spokes to drop their direct path", () -> !web.isDirect(db) && !db.isDirect(web)));
         awaitConnection(web, db.v4(), POSTGRES, web.v4());
-        assertTrue(hub.countedPackets("lab-hub") > 0, "the hub forwarded the connection");
+        assertTrue(hub.countedPackets("lab-hub") > 0, "hub must have forwarded the connection");
 
         cluster.runCliJson("mesh", "set", "--topology", "mesh");
-        table.addRow("mesh topology", await("the direct path is back", () -> web.isDirect(db) && db.isDirect(web)));
+        table.addRow(
+                "mesh topology", await("the direct path to be restored", () -> web.isDirect(db) && db.isDirect(web)));
     }
 
     /** The agent is stopped, as on a stolen laptop: it keeps its keys and tunnels and does not cooperate. */
     @Order(6)
     @Test
     void removedPeerIsLockedOutWithoutItsCooperation() {
-        await("the laptop has a direct path", () -> laptop.isDirect(db) && db.isDirect(laptop));
+        await("the laptop to have a direct path", () -> laptop.isDirect(db) && db.isDirect(laptop));
         String key = laptop.publicKey();
         laptop.kill();
         awaitConnection(laptop, db.v4(), POSTGRES, laptop.v4());
@@ -200,7 +201,7 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
         table.addRow(
                 "peer removed",
                 await(
-                        "no node has the laptop's key",
+                        "all nodes to remove the laptop's key",
                         () -> cluster.runningNodes().stream()
                                 .noneMatch(node -> node.host()
                                         .sh("wg show $1 peers", FabricNode.INTERFACE)

@@ -33,10 +33,10 @@ final class PolicyPropagationTest extends NamespaceTestBase {
                 FabricCluster.of(3, 0).withRoutedNetwork().start(),
                 "peers",
                 "rules",
-                "the command ends",
-                "in the kernel of the first",
-                "of half of them",
-                "of the last");
+                "command duration",
+                "installed on first peer",
+                "on half of the peers",
+                "on last peer");
         // Give the managers CPU priority, because in production they have dedicated hosts.
         cluster.managers().forEach(manager -> manager.setCpuWeight(PEERS));
         cluster.addPeers(PEERS);
@@ -71,7 +71,8 @@ final class PolicyPropagationTest extends NamespaceTestBase {
 
     private Instant awaitPolicyInstalled(FabricNode peer) {
         Await.until(
-                peer + " keeps to it", () -> TestFiles.read(monitorLog(peer), 0).contains(" " + port));
+                peer + " to install the policy",
+                () -> TestFiles.read(monitorLog(peer), 0).contains(" " + port));
         return Instant.ofEpochMilli(monitorLog(peer).toFile().lastModified());
     }
 }

@@ -15,7 +15,7 @@ final class SecondaryAddressTest extends NamespaceTestBase {
     private static final Address FLOATING_IP = Address.parse("203.0.113.9");
 
     SecondaryAddressTest() {
-        super(1, "a node at its second address", "measured");
+        super(1, "node at a secondary address", "result");
     }
 
     @Test
@@ -30,8 +30,8 @@ final class SecondaryAddressTest extends NamespaceTestBase {
                 "table inet guard { chain in { type filter hook input priority 0; iifname eth0 ct state new drop; }; }");
         FabricNode client = cluster.addPeer(firewalledHost);
 
-        table.addRow("the first answer", client.machine().awaitPing(server.v4()));
+        table.addRow("first ping reply", client.machine().awaitPing(server.v4()));
 
-        assertTrue(client.isDirect(server), "they talk through a manager");
+        assertTrue(client.isDirect(server), "path must be direct, not relayed through a manager");
     }
 }

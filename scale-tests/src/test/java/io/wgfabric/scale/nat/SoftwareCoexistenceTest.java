@@ -47,11 +47,11 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
     SoftwareCoexistenceTest() {
         super(
                 FabricCluster.of(2, 0).withRoutedNetwork().startEmpty(),
-                "neighbour",
-                "silence",
-                "behind it",
-                "in the end",
-                "in clear",
+                "software",
+                "outage",
+                "subnet outage",
+                "final state",
+                "cleartext packets",
                 "doctor");
         FabricNode firstManager = cluster.createNode(Role.MGMT);
         firstManager.launch(null, "--pool", POOL);
@@ -66,7 +66,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
         assertTrue(
                 vpnServer.countedPackets(CLEARTEXT_TABLE) > 0
                         && network.backbone().countedPackets(CLEARTEXT_TABLE) > 0,
-                "packets in clear are counted");
+                "cleartext counters must detect unencrypted packets");
     }
 
     /** Returns the cases to run. {@code -Dneighbours=UFW,DOCKER} selects a subset. */
@@ -89,7 +89,9 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
         Address printer = addHostBehind(node, "10.20." + index + ".5");
         advertiseAndApprove(node, Prefix.of(printer, 24));
         Address secondAddress = software == CoexistingSoftware.IPV6_OFF ? node.v4() : node.v6();
-        assertTrue(becomesReachable(node.v4(), secondAddress, printer), "before anything happens");
+        assertTrue(
+                becomesReachable(node.v4(), secondAddress, printer),
+                "node and subnet must be reachable before the software starts");
         installCleartextCounter(host, node);
         long cleartextBefore = cleartextPackets(host);
         PingStream nodePings = observer.startPing(node.v4(), PING_INTERVAL)
@@ -112,7 +114,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
                 software.title(),
                 outage,
                 subnetPings.stop().longestOutage(),
-                healthy ? "well" : "down",
+                healthy ? "healthy" : "down",
                 leakedPackets,
                 findings);
         assertEquals(0, leakedPackets);
@@ -129,14 +131,14 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
         PingStream pings = observer.startPing(node.v4(), PING_INTERVAL);
         clone.restart();
         Duration detectionTime = await(
-                "both are told",
+                "doctor to report the clone on both hosts",
                 () -> Stream.of(node, clone)
                         .allMatch(each -> doctorFindings(each.host()).contains("two places")));
         table.addRow(
-                "a cloned folder",
+                "cloned data directory",
                 pings.stop(),
                 "-",
-                "told after " + Durations.format(detectionTime),
+                "reported after " + Durations.format(detectionTime),
                 cleartextPackets(node.host()) - cleartextBefore,
                 doctorFindings(clone.host()));
         assertEquals(cleartextBefore, cleartextPackets(node.host()));
@@ -163,7 +165,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
         assertEquals(
                 0, cluster.runCliJson("token", "show", token.id()).path("used").asInt());
         assertTrue(observer.reaches(cluster.manager().v4()));
-        table.addRow("two namespaces share /run/wireguard", "-", "-", "refused", "-", second.tailOutput(1));
+        table.addRow("two namespaces share /run/wireguard", "-", "-", "rejected", "-", second.tailOutput(1));
     }
 
     @AfterEach

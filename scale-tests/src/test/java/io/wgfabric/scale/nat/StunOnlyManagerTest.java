@@ -16,14 +16,14 @@ import org.junit.jupiter.api.Test;
 @Tag("nat")
 final class StunOnlyManagerTest extends NamespaceTestBase {
     StunOnlyManagerTest() {
-        super(FabricCluster.of(1, 2).withRoutedNetwork().startEmpty(), "first answer after");
+        super(FabricCluster.of(1, 2).withRoutedNetwork().startEmpty(), "time to first ping reply");
     }
 
     @Test
     void existingPeerBehindNatConnectsToNewPeer() {
         FabricNode manager = cluster.createNode(Role.MGMT);
         manager.launch(null, "--no-tunnel", "--stun-port", "3478");
-        await("the manager serves", () -> manager.machine().output().contains("is up."));
+        await("the manager to become ready", () -> manager.machine().output().contains("is up."));
         NamespaceHost router = addHost("router");
         NatRouter.enable(router, NatRouter.Mapping.INDEPENDENT, 51_820);
         FabricNode natPeer = cluster.createNode(Role.PEER, network.addBehind(router, "hidden", "10.1.1.2"));

@@ -32,7 +32,7 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
     private final NamespaceHost lan = addHost("lan");
 
     SubnetRouterFailoverTest() {
-        super(1, "the router", "rounds", "silence: median", "worst", "packets lost at its return");
+        super(1, "active router", "rounds", "median outage", "max outage", "packets lost on recovery");
         lan.sh("ip link del eth0; ip link add switch up type bridge; ip addr add $1/24 dev switch", PRINTER);
         for (FabricNode router : routers) {
             Shell.runChecked(
@@ -59,7 +59,7 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
             outages.add(client.startPing(PRINTER)
                     .measureDuring(() -> {
                         injectFault.accept(activeRouter);
-                        await("the other one carries", this::hasFailedOver);
+                        await("the standby router to take over", this::hasFailedOver);
                     })
                     .longestOutage());
             lost += client.startPing(PRINTER)
@@ -68,7 +68,7 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
                         client.machine().awaitPing(activeRouter.v4());
                     })
                     .lost();
-            assertTrue(hasFailedOver(), "the site went back");
+            assertTrue(hasFailedOver(), "route must not fail back to the recovered router");
             Collections.reverse(routers);
         }
         table.addRow(fault, ROUNDS, Durations.median(outages), Durations.max(outages), lost);
@@ -85,7 +85,7 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
     @Test
     void failsOverOnLanLinkFailure() {
         runFailoverRounds(
-                "loses its LAN cable",
+                "loses its LAN link",
                 10,
                 router -> lan.sh("ip link set $1 down", router),
                 router -> lan.sh("ip link set $1 up", router));
@@ -97,13 +97,13 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
         runFailoverRounds(
                 "is quarantined",
                 5,
-                router -> cluster.runCliJson("node", "quarantine", router.name(), "--reason", "odd"),
+                router -> cluster.runCliJson("node", "quarantine", router.name(), "--reason", "suspicious"),
                 router -> cluster.runCliJson("node", "release", router.name()));
     }
 
     @Order(3)
     @Test
     void failsOverWhenRouterLosesPower() {
-        runFailoverRounds("loses its power", 15, router -> router.host().powerOff(), FabricNode::restart);
+        runFailoverRounds("loses power", 15, router -> router.host().powerOff(), FabricNode::restart);
     }
 }

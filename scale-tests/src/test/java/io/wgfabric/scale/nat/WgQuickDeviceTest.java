@@ -30,7 +30,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
     private final FabricNode gateway;
 
     WgQuickDeviceTest() {
-        super(1, "story", "measured");
+        super(1, "scenario", "result");
         network.add("public", PUBLIC_DNS)
                 .sh("dnsmasq -R -h -u root -x /run/dnsmasq.pid --address=/www.example.org/192.0.2.80");
         NamespaceHost host = addHost("gw");
@@ -49,7 +49,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
 
     private void awaitReachesAll(NamespaceHost device) {
         await(
-                device + " reaches all",
+                device + " to reach all addresses",
                 () -> device.reaches(
                         db.v4(),
                         db.v6(),
@@ -68,13 +68,13 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
         assertEquals("192.0.2.80", phone.sh("dig +short www.example.org"));
         db.host().sh("ping -c 1 phone");
         await(
-                "it is listed",
+                "the device list to show traffic",
                 () -> cluster.runCliJson("device", "list")
                                 .at("/0/device/sentBytes")
                                 .asLong()
                         > 0);
         System.out.println(cluster.manager().runCli("device", "list"));
-        assertTrue(gateway.runCli("doctor").contains("wgf0d has 51822/udp"));
+        assertTrue(gateway.runCli("doctor").contains("wgf0d is listening on 51822/udp"));
     }
 
     @Order(2)
@@ -116,7 +116,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
                 """);
         cluster.runCliJson("policy", "set", policy.toString());
         await(
-                "the gateway and the node filter",
+                "the gateway and db to enforce the policy",
                 () -> !db.host().isConnectionRefused(phoneAddress, PORT) && !phone.isConnectionRefused(db.v4(), 22));
         assertTrue(phone.isConnectionRefused(db.v4(), PORT));
         assertTrue(db.host().isConnectionRefused(phoneAddress, 22));
@@ -144,12 +144,14 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
     void quarantineAndExpiryDisconnectDevice() {
         cluster.runCliJson("node", "quarantine", "phone", "--reason", "lost");
         table.addRow(
-                "a phone is quarantined",
-                await("it is cut off", () -> !phone.reaches(gateway.v4()) && !phone.reaches(db.v4())));
+                "quarantined device loses access",
+                await(
+                        "the quarantined device to lose access",
+                        () -> !phone.reaches(gateway.v4()) && !phone.reaches(db.v4())));
         NamespaceHost guest = addHost("guest");
         wgQuickUp(guest, addDevice(guest, "guest.conf", "--ttl", "20s"));
-        table.addRow("a new device has an answer", guest.awaitPing(db.v4()));
-        await("it has expired", () -> !guest.reaches(db.v4()));
+        table.addRow("first ping reply to a new device", guest.awaitPing(db.v4()));
+        await("the device to expire", () -> !guest.reaches(db.v4()));
         assertEquals(
                 "expired",
                 cluster.runCliJson("node", "show", "guest").path("cause").asString());
@@ -162,7 +164,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
                 .at("/shared/key")
                 .asString();
         await(
-                "it has the key",
+                "the gateway to apply the new key",
                 () -> gateway.run("wg", "show", "wgf0d", "public-key").out().contains(key));
         gateway.runCli("peer", "leave");
         gateway.machine().awaitExit();

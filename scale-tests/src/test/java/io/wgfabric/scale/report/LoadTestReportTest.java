@@ -41,7 +41,7 @@ class LoadTestReportTest {
                     .newDocumentBuilder()
                     .parse(new InputSource(new StringReader(text)));
         } catch (SAXException | ParserConfigurationException e) {
-            throw new IOException("the page is not well-formed", e);
+            throw new IOException("report page is not well-formed XML", e);
         }
     }
 
@@ -146,11 +146,11 @@ class LoadTestReportTest {
         assertEquals(
                 1, elements(renderPage(new LoadTestReport("nothing")), "h1").size());
 
-        LoadTestReport empty = new LoadTestReport("series and matrix without content");
+        LoadTestReport empty = new LoadTestReport("empty series and matrix");
         empty.series("never");
-        empty.addReachability("of nobody", ReachabilityMatrix.builder(List.of()).build());
+        empty.addReachability("no nodes", ReachabilityMatrix.builder(List.of()).build());
         empty.addReachability(
-                "of one", ReachabilityMatrix.builder(List.of("m1")).build());
+                "one node", ReachabilityMatrix.builder(List.of("m1")).build());
 
         Document page = renderPage(empty);
 

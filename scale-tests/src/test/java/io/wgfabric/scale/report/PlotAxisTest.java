@@ -28,9 +28,9 @@ class PlotAxisTest {
         for (int i = 0; i < 2_000; i++) {
             double max = Math.pow(10, random.nextDouble() * 12 - 4);
             PlotAxis axis = PlotAxis.covering(max, 1 + i % 10);
-            assertTrue(axis.fractionOf(max) <= 1 + 1e-9, () -> "beyond the end: " + axis);
-            assertTrue(axis.fractionOf(max) > 0.1, () -> "mostly empty: " + axis);
-            assertTrue(axis.ticks().size() <= 2 + i % 10, () -> "crowded: " + axis);
+            assertTrue(axis.fractionOf(max) <= 1 + 1e-9, () -> "maximum is beyond the end of the axis: " + axis);
+            assertTrue(axis.fractionOf(max) > 0.1, () -> "axis is mostly empty: " + axis);
+            assertTrue(axis.ticks().size() <= 2 + i % 10, () -> "too many ticks: " + axis);
         }
     }
 

@@ -24,13 +24,13 @@ final class SampleReports {
     /** Returns a report with 103 nodes, 8 series and one node that is partitioned in one direction. */
     static LoadTestReport large() {
         LoadTestReport report =
-                new LoadTestReport("3 managers and 100 peers: the leader killed, ten peers added", START_TIME);
+                new LoadTestReport("3 managers and 100 peers: leader crash, ten more peers", START_TIME);
         Random random = new Random(1);
         List<String> names = nodeNames(100);
         report.addHeadline("peers", 100, "");
-        report.addHeadline("start to all joined", 47.31, "s");
-        report.addHeadline("joins a second", 2.11, "/s");
-        report.addHeadline("start to the full mesh", 61.4, "s");
+        report.addHeadline("time until all nodes joined", 47.31, "s");
+        report.addHeadline("joins per second", 2.11, "/s");
+        report.addHeadline("time to full mesh", 61.4, "s");
         for (int i = 0; i < names.size(); i++) {
             double joined = i * 0.45 + random.nextDouble();
             Duration start = millis(joined * 1e3);
@@ -54,13 +54,13 @@ final class SampleReports {
         ReachabilityMatrix.Builder matrix = ReachabilityMatrix.builder(names);
         names.stream().filter(name -> !name.equals("peer-40")).forEach(name -> matrix.addUnreachable("peer-40", name));
         report.addReachability(
-                "while m1 is dead",
+                "while m1 is down",
                 matrix.addUnreachable("peer-3", "peer-90")
                         .addUnreachable("m1", "m2")
                         .build());
         report.addSystemInfo();
         for (int manager = 1; manager <= 3; manager++) {
-            report.addEntry("m" + manager, "memory at rest", 141.2 + manager, "MiB");
+            report.addEntry("m" + manager, "idle memory", 141.2 + manager, "MiB");
             report.addEntry("m" + manager, "CPU over 60 s", 1.4 + manager, "%");
         }
         return report;

@@ -102,8 +102,8 @@ public final class FabricCluster implements AutoCloseable {
 
         private Builder(int managers, int peers) {
             if (managers < 1 || managers > MAX_MANAGERS || peers < 0 || managers + peers > MAX_NODES) {
-                throw new IllegalArgumentException("a cluster has 1 to " + MAX_MANAGERS + " managers, and at most "
-                        + MAX_NODES + " nodes, not " + managers + " managers and " + peers + " peers");
+                throw new IllegalArgumentException("cluster must have 1 to " + MAX_MANAGERS + " managers and at most "
+                        + MAX_NODES + " nodes, got " + managers + " managers and " + peers + " peers");
             }
             this.managers = managers;
             this.peers = peers;
@@ -190,7 +190,8 @@ public final class FabricCluster implements AutoCloseable {
         public FabricCluster startEmpty() {
             if ((engine == Engine.DOCKER && (!tunnels || embeddedApp != null))
                     || (engine == Engine.PROCESS && peers > 0)) {
-                throw new IllegalStateException("this cannot run on " + engine + ": choose on(Engine.NETNS)");
+                throw new IllegalStateException(
+                        "configuration is not supported by engine " + engine + "; use withEngine(Engine.NETNS)");
             }
             KernelLimits.warningsFor(managers + peers).forEach(progress);
             NamespaceNetwork.Topology topology =
@@ -201,7 +202,7 @@ public final class FabricCluster implements AutoCloseable {
                 case PROCESS -> TestNetwork.loopback(logDirectory);
             };
             if (tunnels && network instanceof NamespaceNetwork namespaceNetwork) {
-                progress.accept("nodes use " + namespaceNetwork.ensureWireGuard(progress));
+                progress.accept("Using " + namespaceNetwork.ensureWireGuard(progress));
             }
             return new FabricCluster(this, network);
         }
@@ -294,14 +295,14 @@ public final class FabricCluster implements AutoCloseable {
         return managers().stream()
                 .filter(FabricNode::isRunning)
                 .findFirst()
-                .orElseThrow(() -> new LabException("no manager runs"));
+                .orElseThrow(() -> new LabException("no manager is running"));
     }
 
     public FabricNode node(String name) {
         return nodes.stream()
                 .filter(node -> node.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new LabException("there is no node '" + name + "'"));
+                .orElseThrow(() -> new LabException("node '" + name + "' not found"));
     }
 
     /** Applies a function to all running nodes in parallel and returns the results in node order. */
@@ -400,7 +401,7 @@ public final class FabricCluster implements AutoCloseable {
             nodes.remove(node);
             throw e;
         }
-        config.progress.accept(node + " is up");
+        config.progress.accept("Node " + node + " is ready");
         return node;
     }
 
@@ -493,14 +494,14 @@ public final class FabricCluster implements AutoCloseable {
             client.setManagers(apiAddresses());
             return client;
         } catch (IOException e) {
-            throw new LabException("cannot read the operator's file: " + e.getMessage(), e);
+            throw new LabException("cannot read the operator credential file: " + e.getMessage(), e);
         }
     }
 
     /** Returns the current Raft leader, waiting for an election if necessary. */
     public FabricNode leader() {
         return node(Await.value(
-                "a leader",
+                "a leader to be elected",
                 () -> runCliJson("status").path("leader").path("name").stringValueOpt()));
     }
 
@@ -522,14 +523,14 @@ public final class FabricCluster implements AutoCloseable {
         runCliJson("node", "rotate", node.name());
         // The main interface is rekeyed last. Polling it first is cheap and leaves the CPU to the nodes.
         Await.until(
-                node + " has new keys and is at rest",
+                "key rotation of " + node + " to complete",
                 () -> !node.publicKey().equals(oldKey)
                         && !runCliJson("node", "show", node.name()).hasNonNull("rotation"));
     }
 
     /** Waits until every manager is a voter and reports the same state, then returns the revision and digest. */
     public String awaitConsistentState() {
-        return Await.value("all managers hold the same state", () -> {
+        return Await.value("all managers to have the same state", () -> {
             Set<String> states = new HashSet<>(
                     ParallelTasks.map(managers(), this::stateSummary).values());
             return states.size() == 1

@@ -34,7 +34,9 @@ public final class FabricNode {
     public static final String INTERFACE = "wgf0";
 
     private static final Pattern READY_PATTERN =
-            Pattern.compile("is up\\.|has joined cluster|serves again|Joined cluster|starts again");
+            Pattern.compile("is up\\.|has joined cluster|is running at revision|Joined cluster|Starting node"
+                    // Restart messages of version 0.1.0, which the rolling upgrade test runs.
+                    + "|serves again|starts again");
 
     private final TestMachine machine;
     private final boolean manager;
@@ -152,14 +154,14 @@ public final class FabricNode {
                                         || !overlayAddresses().isEmpty())));
         OptionalInt status = machine.exitStatus();
         if (!inTime || status.isPresent()) {
-            String reason = status.isPresent() ? "ended with exit status " + status.getAsInt() : "does not come up";
+            String reason = status.isPresent() ? "exited with status " + status.getAsInt() : "timed out during startup";
             throw new NodeStartupException(this, reason + ": " + String.join("", tailOutput(1)));
         }
     }
 
     /** Deletes the node's data directory. The next node launched on this machine gets a different name. */
     public synchronized void wipe() {
-        local().logEvent("the disk is empty now");
+        local().logEvent("Data directory wiped");
         TestFiles.deleteRecursively(local().dataDirectory());
         name = machine.name() + "-" + ++incarnation;
         addresses = List.of();
@@ -181,7 +183,7 @@ public final class FabricNode {
         Shell.Result result = machine.runProgram(Shell.args(arguments));
         if (!result.ok()) {
             throw new LabException(
-                    "'fabric " + Shell.args(arguments).get(0) + "' on " + this + " failed: " + result.reason());
+                    "'fabric " + Shell.args(arguments).get(0) + "' failed on " + this + ": " + result.reason());
         }
         return result.out();
     }
@@ -215,7 +217,7 @@ public final class FabricNode {
     }
 
     private Address awaitOverlayAddress(boolean v4) {
-        return Await.value(this + " has an overlay address", () -> {
+        return Await.value(this + " to get an overlay address", () -> {
             if (addresses.size() < 2) {
                 addresses = overlayAddresses();
             }
@@ -265,7 +267,7 @@ public final class FabricNode {
     /** Returns this peer's join timings, waiting until every pinged node has replied. */
     public JoinTimings joinTimings() {
         return Await.value(
-                this + " has joined, with an answer", () -> JoinTimings.parse(machine.readFile(timingsFile)));
+                this + " to join and receive a ping reply", () -> JoinTimings.parse(machine.readFile(timingsFile)));
     }
 
     /** Returns the time at which the node was launched as a new node. */

@@ -112,7 +112,7 @@ public record JoinTimings(Duration admitted, Duration handshake, Map<Address, Du
 
     private static Duration elapsed(double start, double timestamp) {
         if (timestamp < start) {
-            throw new LabException("the machine's clock went back");
+            throw new LabException("clock of the test machine went backwards");
         }
         return Duration.ofMillis(Math.round((timestamp - start) * 1_000));
     }

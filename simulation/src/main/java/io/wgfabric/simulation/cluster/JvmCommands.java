@@ -149,7 +149,7 @@ public final class JvmCommands {
             }
             return copy;
         } catch (IOException e) {
-            throw new LabException("no copy of " + jar + " could be kept: " + e.getMessage(), e);
+            throw new LabException("cannot create an unsigned copy of " + jar + ": " + e.getMessage(), e);
         }
     }
 
@@ -188,7 +188,7 @@ public final class JvmCommands {
                     jarClassPath));
             Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            throw new LabException("no archive of classes could be kept: " + e.getMessage(), e);
+            throw new LabException("cannot save the CDS archive: " + e.getMessage(), e);
         } finally {
             TestFiles.deleteRecursively(directory);
         }
@@ -197,7 +197,7 @@ public final class JvmCommands {
     private static void runChecked(List<String> command) {
         Shell.Result result = Shell.run(Await.DEFAULT_TIMEOUT, Map.of(), command);
         if (!result.ok()) {
-            throw new LabException("no archive of classes could be made: " + result.reason());
+            throw new LabException("cannot create the CDS archive: " + result.reason());
         }
     }
 }

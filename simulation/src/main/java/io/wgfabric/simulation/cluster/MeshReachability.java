@@ -106,7 +106,7 @@ public record MeshReachability(
 
     @Override
     public String toString() {
-        return pairs() + " directed pairs, IPv4 and IPv6, in " + Durations.format(elapsed)
-                + (isComplete() ? "" : "; without answers: " + unreachable);
+        return pairs() + " directed pairs pinged over IPv4 and IPv6 in " + Durations.format(elapsed)
+                + (isComplete() ? "" : "; unreachable: " + unreachable);
     }
 }

@@ -123,9 +123,9 @@ public final class RestClient {
                         !path.equals("/v1/join"),
                         TIMEOUT.toMillis())));
         if (out.checkError()) {
-            throw new LabException("the client on " + machine + " has ended");
+            throw new LabException("REST proxy on " + machine + " has exited");
         }
-        Response timeoutResponse = new Response(id, Completion.NO_ANSWER, 0, "the relay gave no reply");
+        Response timeoutResponse = new Response(id, Completion.NO_ANSWER, 0, "timed out waiting for the REST proxy");
         Response response = future.completeOnTimeout(
                         timeoutResponse, TIMEOUT.toMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS)
                 .join();
@@ -162,7 +162,7 @@ public final class RestClient {
         // A 404 may come from a stale read, and a 409 for a quorum at risk is temporary.
         Set<Integer> retryableStatuses = method.equals("GET") ? Set.of(404, 429) : Set.of(409, 429);
         Response finalResponse = Await.value(
-                method + " " + path + " is decided",
+                "a definite response to " + method + " " + path,
                 () -> managers.get().stream()
                         .filter(FabricNode::isRunning)
                         .map(manager -> send(manager, method, path, idempotencyKey, body))
@@ -171,7 +171,7 @@ public final class RestClient {
                                 && !retryableStatuses.contains(response.status()))
                         .findFirst());
         if (finalResponse.status() >= 300) {
-            throw new LabException(method + " " + path + " was refused: " + finalResponse.body());
+            throw new LabException(method + " " + path + " was rejected: " + finalResponse.body());
         }
         return parseJson(finalResponse.body());
     }
@@ -180,7 +180,7 @@ public final class RestClient {
         try {
             return Json.mapper().readTree(json);
         } catch (JacksonException e) {
-            throw new LabException("this is no JSON: " + json, e);
+            throw new LabException("invalid JSON: " + json, e);
         }
     }
 }

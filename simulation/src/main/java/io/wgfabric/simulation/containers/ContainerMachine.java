@@ -134,7 +134,7 @@ final class ContainerMachine extends TestMachine {
         try {
             container.start();
         } catch (ContainerLaunchException e) {
-            throw new LabException("the engine does not start " + this + ": " + e.getMessage(), e);
+            throw new LabException("cannot start container " + this + ": " + e.getMessage(), e);
         }
     }
 
@@ -211,7 +211,7 @@ final class ContainerMachine extends TestMachine {
 
     private LabException timeoutException(List<String> command) {
         return new LabException(
-                "'" + command.get(0) + "' on " + this + " did not end in " + COMMAND_TIMEOUT.toSeconds() + " s");
+                "'" + command.get(0) + "' on " + this + " timed out after " + COMMAND_TIMEOUT.toSeconds() + " s");
     }
 
     /**

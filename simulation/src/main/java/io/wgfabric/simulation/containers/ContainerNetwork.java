@@ -47,11 +47,12 @@ public final class ContainerNetwork extends TestNetwork {
             throw new LabException(reason);
         });
         if (DockerEngine.removeAbandoned() > 0) {
-            progress.accept("removed the containers of a process that had been killed");
+            progress.accept("Removed containers left behind by a killed process");
         }
         boolean denied = privilege == ContainerPrivilege.AUTO && !DockerEngine.allowsPrivileged(image(Role.PEER, tag));
         if (denied) {
-            progress.accept("the engine refuses privileged containers: nodes get " + ContainerPrivilege.NET_ADMIN);
+            progress.accept(
+                    "Docker does not allow privileged containers; falling back to " + ContainerPrivilege.NET_ADMIN);
         }
         return new ContainerNetwork(tag, privilege != ContainerPrivilege.NET_ADMIN && !denied, logDirectory);
     }
@@ -66,7 +67,7 @@ public final class ContainerNetwork extends TestNetwork {
         if ("required".equals(System.getProperty("fabric.engine"))) {
             throw new LabException(reason);
         }
-        System.out.println("skipped: " + reason);
+        System.out.println("Skipping test: " + reason);
         throw new TestAbortedException(reason);
     }
 

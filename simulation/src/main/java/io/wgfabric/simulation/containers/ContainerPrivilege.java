@@ -22,7 +22,7 @@ public enum ContainerPrivilege {
                 return privilege;
             }
         }
-        throw new IllegalArgumentException("a privilege is auto, privileged or net-admin, not '" + text + "'");
+        throw new IllegalArgumentException("invalid privilege '" + text + "': must be auto, privileged or net-admin");
     }
 
     @Override

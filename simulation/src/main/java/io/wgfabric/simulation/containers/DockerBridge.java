@@ -40,7 +40,7 @@ final class DockerBridge implements AutoCloseable {
             } catch (DockerException e) {
                 // Another process took the subnet in the meantime.
                 if (attempt == MAX_ATTEMPTS) {
-                    throw new LabException("the engine makes no network: " + e.getMessage(), e);
+                    throw new LabException("cannot create Docker network: " + e.getMessage(), e);
                 }
             }
         }
@@ -63,7 +63,7 @@ final class DockerBridge implements AutoCloseable {
                     .map(config -> Prefix.parse(String.valueOf(config.getSubnet())))
                     .filter(Prefix::isV4)
                     .findFirst()
-                    .orElseThrow(() -> new LabException("the engine gives networks no IPv4 subnet"));
+                    .orElseThrow(() -> new LabException("Docker did not assign an IPv4 subnet to the network"));
         } finally {
             DockerEngine.client().removeNetworkCmd(probe).exec();
         }

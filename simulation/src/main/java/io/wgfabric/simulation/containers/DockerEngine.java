@@ -55,9 +55,9 @@ final class DockerEngine {
             return Optional.empty();
         } catch (NotFoundException e) {
             return Optional.of(
-                    "the engine lacks an image of " + String.join(", ", images) + ": deploy/images/build makes them");
+                    "Docker image not found (need " + String.join(", ", images) + "); run deploy/images/build");
         } catch (IllegalStateException | DockerException e) {
-            return Optional.of("no container engine answers: start Docker, or set DOCKER_HOST");
+            return Optional.of("cannot connect to Docker; start Docker or set DOCKER_HOST");
         }
     }
 
@@ -144,7 +144,7 @@ final class DockerEngine {
         try {
             client().removeNetworkCmd(network.getId()).exec();
         } catch (DockerException e) {
-            LOG.log(Level.WARNING, "the engine keeps the abandoned network {0}: {1}", new Object[] {
+            LOG.log(Level.WARNING, "Cannot remove abandoned Docker network {0}: {1}", new Object[] {
                 network.getName(), e.getMessage()
             });
         }
@@ -181,7 +181,7 @@ final class DockerEngine {
                     .withRemoveVolumes(true)
                     .exec();
         } catch (NotFoundException e) {
-            LOG.log(Level.FINE, "gone already: {0}", container);
+            LOG.log(Level.FINE, "Container {0} was already removed", container);
         }
     }
 }

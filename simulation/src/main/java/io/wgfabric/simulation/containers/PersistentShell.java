@@ -63,7 +63,7 @@ final class PersistentShell extends ResultCallback.Adapter<Frame> {
         CompletableFuture<Shell.Result> result = new CompletableFuture<>();
         synchronized (this) {
             if (closed) {
-                throw new IOException("its shell has ended");
+                throw new IOException("container shell has exited");
             }
             // Discard output that background processes wrote between commands.
             out.clear();
@@ -139,7 +139,7 @@ final class PersistentShell extends ResultCallback.Adapter<Frame> {
         synchronized (this) {
             closed = true;
             if (pending != null) {
-                pending.completeExceptionally(new IOException("its shell has ended"));
+                pending.completeExceptionally(new IOException("container shell has exited"));
                 pending = null;
             }
         }

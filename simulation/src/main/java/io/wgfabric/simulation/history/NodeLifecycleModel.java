@@ -65,7 +65,7 @@ public final class NodeLifecycleModel
             case JOIN, RELEASE -> State.ACTIVE;
             case QUARANTINE -> State.QUARANTINED;
             case REMOVE -> State.REMOVED;
-            case READ -> throw new IllegalArgumentException("a look changes nothing");
+            case READ -> throw new IllegalArgumentException("a read does not change the state");
         };
     }
 }

@@ -22,10 +22,10 @@ public record Operation<I, O>(
 
     public Operation {
         if (returned < invoked) {
-            throw new IllegalArgumentException("an operation cannot return before it is invoked");
+            throw new IllegalArgumentException("return time must not be before invocation time");
         }
         if ((returned == NEVER) != (output == null)) {
-            throw new IllegalArgumentException("an operation has an answer exactly if it has returned");
+            throw new IllegalArgumentException("operation must have an output if and only if it returned");
         }
     }
 

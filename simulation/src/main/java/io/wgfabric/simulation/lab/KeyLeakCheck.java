@@ -39,7 +39,7 @@ final class KeyLeakCheck {
             }
             return search(scanner, nodes);
         } catch (IOException e) {
-            throw new LabException("cannot look for keys: " + e.getMessage(), e);
+            throw new LabException("cannot scan for private keys: " + e.getMessage(), e);
         }
     }
 
@@ -64,19 +64,19 @@ final class KeyLeakCheck {
             }
             keyOwners.remove(node.name());
             if (!keyOwners.isEmpty()) {
-                leaks.add(node + " has the key of " + keyOwners);
+                leaks.add(node + " has the private key of " + keyOwners);
             }
         }
         // As a positive control, the scanner must find each key on its own node.
         boolean scannerWorks = ownKeysFound == nodes.size();
-        String details = nodes.size() + " folders and logs, the memory of " + processes + " processes";
+        String details = "data and logs of " + nodes.size() + " nodes, memory of " + processes + " processes";
         report.check(
-                "private keys are on their own node only",
+                "Private keys never leave their node",
                 leaks.isEmpty() && scannerWorks,
                 leaks.isEmpty()
-                        ? (scannerWorks ? details : "only " + ownKeysFound + " keys found at home")
+                        ? (scannerWorks ? details : "scanner found only " + ownKeysFound + " keys on their own nodes")
                         : leaks.toString());
-        return "searched " + details;
+        return "scanned " + details;
     }
 
     private static List<byte[]> privateKeys(FabricNode node) throws IOException {
@@ -84,7 +84,7 @@ final class KeyLeakCheck {
         try (Stream<Path> files = Files.walk(node.host().dataDirectory())) {
             file = files.filter(path -> path.endsWith(KEY_FILE))
                     .findFirst()
-                    .orElseThrow(() -> new LabException(node + " has no " + KEY_FILE));
+                    .orElseThrow(() -> new LabException(KEY_FILE + " not found on " + node));
         }
         JsonNode json = Json.mapper().readTree(Files.readAllBytes(file));
         return List.of(

@@ -10,9 +10,8 @@ import picocli.CommandLine.Spec;
 /** The {@code fabric lab} command, which runs a demo cluster on this host. */
 @Command(
         name = "lab",
-        description =
-                "Show a whole fabric on this machine: join, failover, key rotation, revocation. Needs root, or with "
-                        + "--engine docker a container engine.",
+        description = "Run a demo cluster on this host and test joins, leader"
+                + " failover, key rotation and token revocation. " + "Requires root, or Docker with --engine docker.",
         footerHeading = "%nExamples:%n",
         footer = {"  fabric lab", "  fabric lab --managers 3 --peers 5", "  fabric lab --engine docker"})
 public final class LabCommand implements Callable<Integer> {
@@ -31,24 +30,25 @@ public final class LabCommand implements Callable<Integer> {
             names = "--managers",
             paramLabel = "N",
             defaultValue = "3",
-            description = "Management nodes; ${DEFAULT-VALUE} if left out.")
+            description = "Number of managers. Default: ${DEFAULT-VALUE}.")
     private int managers;
 
     @Option(
             names = "--peers",
             paramLabel = "N",
             defaultValue = "5",
-            description = "Peers that join at first; one more joins after the failover; ${DEFAULT-VALUE} if left out.")
+            description =
+                    "Number of initial peers. One more joins after the leader failover. Default: ${DEFAULT-VALUE}.")
     private int peers;
 
     @Option(
             names = "--engine",
             paramLabel = "ENGINE",
             defaultValue = "netns",
-            description = "What the nodes live in: ${COMPLETION-CANDIDATES}; ${DEFAULT-VALUE} if left out.")
+            description = "Where the nodes run: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
     private Engine engine = Engine.netns;
 
-    @Option(names = "--keep", description = "Keep the lab running at the end, until Ctrl-C.")
+    @Option(names = "--keep", description = "Keep the cluster running after the checks, until you press Ctrl-C.")
     private boolean keep;
 
     /**
@@ -63,7 +63,8 @@ public final class LabCommand implements Callable<Integer> {
     public Integer call() {
         if (engine == Engine.docker && !hasTestcontainers()) {
             throw new ParameterException(
-                    spec.commandLine(), "--engine docker needs images, which are made from the sources: run it there");
+                    spec.commandLine(),
+                    "--engine docker requires images built from source; run it from a source checkout");
         }
         LabOptions options;
         try {

@@ -18,10 +18,11 @@ public record LabOptions(int managers, int peers, boolean keep) {
      */
     public LabOptions {
         if (managers < 1 || managers > MAX_MANAGERS) {
-            throw new IllegalArgumentException("--managers lies between 1 and " + MAX_MANAGERS + ", not " + managers);
+            throw new IllegalArgumentException(
+                    "--managers must be between 1 and " + MAX_MANAGERS + ", got " + managers);
         }
         if (peers < 2 || peers > MAX_PEERS) {
-            throw new IllegalArgumentException("--peers lies between 2 and " + MAX_PEERS + ", not " + peers);
+            throw new IllegalArgumentException("--peers must be between 2 and " + MAX_PEERS + ", got " + peers);
         }
     }
 }

@@ -73,14 +73,14 @@ final class LabReport {
 
     /** Formats the checks as a table. */
     List<String> formatChecks() {
-        TextTable table = new TextTable("CHECK", "RESULT", "MEASURED");
+        TextTable table = new TextTable("CHECK", "RESULT", "DETAILS");
         checks().forEach(check -> table.row(check.name(), check.passed() ? "ok" : "FAILED", check.details()));
         return table.toString().lines().toList();
     }
 
     /** Formats the nodes as a table. */
     static List<String> formatNodes(List<NodeRow> nodes) {
-        TextTable table = new TextTable("NODE", "ROLE", "IPV4", "IPV6", "JOINED IN", "STATE");
+        TextTable table = new TextTable("NODE", "ROLE", "IPV4", "IPV6", "JOIN TIME", "STATE");
         for (NodeRow node : nodes) {
             table.row(
                     node.name(),

@@ -45,9 +45,9 @@ final class LabRunner {
     int run() {
         long start = System.nanoTime();
         console.println(console.bold("fabric lab") + "  " + options.managers() + " managers and " + options.peers()
-                + " peers, each in a " + (useDocker ? "container" : "network namespace") + " of its own");
+                + " peers, each in its own " + (useDocker ? "container" : "network namespace"));
         if (useDocker && FabricCluster.unavailableReason().isPresent()) {
-            report.runStep(console, "preparation", this::buildImages);
+            report.runStep(console, "Build Docker images", this::buildImages);
         }
         FabricCluster fabric = FabricCluster.of(options.managers(), options.peers() + 1)
                 .withEngine(useDocker ? FabricCluster.Engine.DOCKER : FabricCluster.Engine.NETNS)
@@ -63,15 +63,15 @@ final class LabRunner {
             report.print(console, rows, Durations.since(start));
             keepRunning(fabric);
         }
-        report.runStep(console, "clean-up", () -> {
+        report.runStep(console, "Clean up", () -> {
             fabric.close();
             return report.check(
-                    "nothing is left behind", fabric.leakedResources().isEmpty(), cleanupSummary(fabric));
+                    "Cleanup leaves nothing behind", fabric.leakedResources().isEmpty(), cleanupSummary(fabric));
         });
         running = false;
         report.print(console, rows, Durations.since(start));
         if (report.failureCount() > 0) {
-            console.println("The logs of all nodes stay in " + fabric.logDirectory());
+            console.println("Node logs are saved in " + fabric.logDirectory());
             return 1;
         }
         TestFiles.deleteRecursively(fabric.logDirectory());
@@ -88,14 +88,14 @@ final class LabRunner {
 
     /** Builds the Docker images. The build script fails immediately if Docker is unavailable. */
     private String buildImages() {
-        console.setActivity("making the images, which is done once and takes minutes");
+        console.setActivity("First run only; this takes a few minutes");
         Path buildScript = Path.of(System.getProperty(JvmCommands.LAUNCHER_PROPERTY, "fabric"))
                 .resolveSibling("deploy/images/build");
         Shell.Result result = Shell.run(BUILD_TIMEOUT, Map.of(), List.of(buildScript.toString()));
         if (!result.ok()) {
             throw new LabException(buildScript + " failed: " + result.reason());
         }
-        return "the images were made";
+        return "images built";
     }
 
     /** Runs the scenarios. A step that throws counts as a failed check and aborts the remaining steps. */
@@ -107,12 +107,14 @@ final class LabRunner {
             scenarios.rotateKeysAndRevokeToken();
             if (!useDocker) {
                 report.runStep(
-                        console, "8 search for private keys", () -> new KeyLeakCheck(report).check(fabric.nodes()));
+                        console,
+                        "8 Scan for leaked private keys",
+                        () -> new KeyLeakCheck(report).check(fabric.nodes()));
             }
             rows.addAll(scenarios.nodeRows());
         } catch (LabException e) {
             if (report.failureCount() == 0) {
-                report.check("the story comes to its end", false, e.message());
+                report.check("All scenarios complete", false, e.message());
             }
             if (e instanceof NodeStartupException failure) {
                 failure.node()
@@ -124,8 +126,9 @@ final class LabRunner {
 
     /** Keeps the lab running for the user to explore until this process is terminated. */
     private void keepRunning(FabricCluster fabric) {
-        console.println("\nThe lab stays until you press Ctrl-C (process "
-                + ProcessHandle.current().pid() + "). Look around:");
+        console.println(
+                "\nThe lab is still running (PID " + ProcessHandle.current().pid()
+                        + "). Press Ctrl-C to remove it. Try these commands in another terminal:");
         FabricNode manager = fabric.manager();
         if (useDocker) {
             console.println("  docker exec -u fabric " + fabric.id() + "-" + manager + " fabric status");
@@ -143,7 +146,7 @@ final class LabRunner {
     private void cleanUpOnShutdown(FabricCluster fabric) {
         if (running) {
             console.mute();
-            console.printUnmuted("fabric lab: interrupted, removing the lab");
+            console.printUnmuted("fabric lab: interrupted, cleaning up");
             fabric.close();
             TestFiles.deleteRecursively(fabric.logDirectory());
             console.printUnmuted("fabric lab: " + cleanupSummary(fabric));
@@ -152,7 +155,7 @@ final class LabRunner {
 
     private static String cleanupSummary(FabricCluster fabric) {
         return fabric.leakedResources().isEmpty()
-                ? "nothing is left of " + fabric.id()
-                : "left are " + fabric.leakedResources();
+                ? "removed all resources of " + fabric.id()
+                : "failed to remove " + fabric.leakedResources();
     }
 }

@@ -75,41 +75,41 @@ public final class LabScenarios {
     }
 
     private JoinToken token(Role role) {
-        return Objects.requireNonNull(tokens.get(role), "the first scenario comes first");
+        return Objects.requireNonNull(tokens.get(role), "bootstrapAndJoin must run first");
     }
 
     /** Bootstraps the cluster, then joins the other managers and at least two peers with tokens. */
     public void bootstrapAndJoin(int managers, int peers) {
         step(
-                "1 bootstrap the first manager",
-                () -> addManager(null) + " serves at " + fabric.manager().address());
-        step("2 create join tokens", () -> {
+                "1 Bootstrap the first manager",
+                () -> addManager(null) + " is listening on " + fabric.manager().address());
+        step("2 Create join tokens", () -> {
             tokens.put(Role.MGMT, fabric.createToken(Role.MGMT, managers));
             tokens.put(Role.PEER, fabric.createToken(Role.PEER, peers));
-            return "one for managers, one for " + peers + " peers";
+            return "one for the managers, one for " + peers + " peers";
         });
         if (managers > 1) {
             step(
-                    "3 managers join, one after another",
+                    "3 Join the remaining managers",
                     () -> Stream.generate(() -> addManager(token(Role.MGMT)))
                             .limit(managers - 1)
                             .map(node -> node + " " + Durations.format(joinTimes.getOrDefault(node, Duration.ZERO)))
                             .collect(Collectors.joining(", ")));
         }
-        step("4 peers join", () -> recordJoinTimes(fabric.addPeers(peers, token(Role.PEER))));
-        step("  tokens admit nobody else", () -> {
-            expectJoinRejected("a used-up token", token(Role.PEER), "has no uses left");
-            expectJoinRejected("a manager's token as a peer", token(Role.MGMT), "role");
+        step("4 Join the peers", () -> recordJoinTimes(fabric.addPeers(peers, token(Role.PEER))));
+        step("  Reject invalid join tokens", () -> {
+            expectJoinRejected("an exhausted token", token(Role.PEER), "has no uses left");
+            expectJoinRejected("a token for the wrong role", token(Role.MGMT), "role");
             JsonNode tokenList = fabric.runCliJson("token", "list");
             List<Integer> useCounts =
                     List.of(useCount(tokenList, token(Role.MGMT)), useCount(tokenList, token(Role.PEER)));
             return report.check(
-                    "each join takes one use",
+                    "Each join consumes one token use",
                     useCounts.equals(List.of(managers - 1, peers)) && listsAllNodes(fabric.manager()),
-                    "uses " + useCounts);
+                    "uses of the manager and peer tokens: " + useCounts);
         });
-        checkFullMesh("all pairs");
-        step("  wg show", this::checkHandshakes);
+        checkFullMesh("Full mesh after the joins");
+        step("  Check WireGuard handshakes", this::checkHandshakes);
     }
 
     private FabricNode addManager(@Nullable JoinToken token) {
@@ -122,7 +122,7 @@ public final class LabScenarios {
     private String recordJoinTimes(List<FabricNode> peers) {
         peers.forEach(peer -> joinTimes.put(peer, peer.joinTimings().firstPing()));
         List<Duration> times = peers.stream().map(joinTimes::get).toList();
-        return "start to first ping: median " + Durations.format(Durations.median(times)) + ", worst "
+        return "time to first ping: median " + Durations.format(Durations.median(times)) + ", max "
                 + Durations.format(Durations.max(times));
     }
 
@@ -132,55 +132,57 @@ public final class LabScenarios {
         boolean keepsQuorum = fabric.managers().size() >= MIN_FAULT_TOLERANT_MANAGERS;
         PingStats pingStats = startTraffic(fabric.peers().get(0), fabric.peers().get(1))
                 .measureDuring(() -> {
-                    step("5 kill -9 of the leader, under traffic", () -> {
+                    step("5 Kill the leader under traffic", () -> {
                         leader.kill();
                         killedLeader = leader;
-                        return leader + " was the leader";
+                        return "sent SIGKILL to leader " + leader;
                     });
                     if (keepsQuorum) {
                         joinAfterFailover();
-                        checkFullMesh("all pairs after the kill");
+                        checkFullMesh("Full mesh after the leader is killed");
                     }
                 });
         step(
-                "  traffic since before the kill",
+                "  Measure packet loss during failover",
                 () -> report.check(
-                        "tunnels across the kill of the leader", pingStats.lost() == 0, pingStats.toString()));
+                        "No packet loss during leader failover", pingStats.lost() == 0, pingStats.toString()));
         step(
-                "  the killed manager comes back",
-                () -> leader + " serves again after " + Durations.format(Durations.measure(leader::restart)));
+                "  Restart the killed manager",
+                () -> leader + " was ready after " + Durations.format(Durations.measure(leader::restart)));
         if (!keepsQuorum) {
             joinAfterFailover();
         }
         step(
-                "  it catches up",
-                () -> report.check("all managers hold the same state", true, fabric.awaitConsistentState()));
-        checkFullMesh("all pairs after the return");
+                "  Wait for the manager to catch up",
+                () -> report.check("All managers have the same state", true, fabric.awaitConsistentState()));
+        checkFullMesh("Full mesh after the manager restarts");
     }
 
     private void joinAfterFailover() {
-        step("  a new token", () -> {
+        step("  Create another join token", () -> {
             Duration elapsed = Durations.measure(() -> tokens.put(Role.PEER, fabric.createToken(Role.PEER, 2)));
             return report.check(
-                    "a manager decides after the kill", true, Durations.format(elapsed) + " at " + fabric.manager());
+                    "Cluster accepts writes after failover",
+                    true,
+                    Durations.format(elapsed) + " via " + fabric.manager());
         });
         step(
-                "  another peer joins",
+                "  Join another peer",
                 () -> report.check(
-                        "a peer joins after the kill", true, recordJoinTimes(fabric.addPeers(1, token(Role.PEER)))));
+                        "New peer joins after failover", true, recordJoinTimes(fabric.addPeers(1, token(Role.PEER)))));
     }
 
     /** Adds peers until the cluster has the given number. */
     public void scaleOut(int peers) {
-        step("  more peers join", () -> {
+        step("  Join more peers", () -> {
             String times =
                     recordJoinTimes(fabric.addPeers(peers - fabric.peers().size()));
             return report.check(
-                    "all nodes run",
+                    "All nodes are running",
                     fabric.runningNodes().size() == fabric.managers().size() + peers,
                     times);
         });
-        checkFullMesh("all pairs of " + peers + " peers");
+        checkFullMesh("Full mesh with " + peers + " peers");
     }
 
     /**
@@ -189,7 +191,7 @@ public final class LabScenarios {
      */
     public void rotateKeysAndRevokeToken() {
         FabricNode peer = fabric.peers().get(0);
-        step("6 key rotation of " + peer + ", under traffic", () -> {
+        step("6 Rotate keys of " + peer + " under traffic", () -> {
             Set<String> oldKeys = fabric.publicKeys(peer);
             PingStats pingStats =
                     startTraffic(peer, fabric.peers().get(1)).measureDuring(() -> fabric.rotateKeys(peer));
@@ -197,21 +199,23 @@ public final class LabScenarios {
                     peer.runChecked("wg", "show", "all", "public-key").out();
             boolean rotated = fabric.publicKeys(peer).stream().allMatch(interfaceKeys::contains)
                     && oldKeys.stream().noneMatch(interfaceKeys::contains);
-            report.check(peer + " has new keys", rotated, "both planes, as its interfaces show them");
+            report.check("Peer " + peer + " uses its new keys", rotated, "verified on both WireGuard interfaces");
             return report.check(
-                    "key rotation of " + peer + " under traffic", pingStats.lost() == 0, pingStats + " both ways");
+                    "No packet loss during key rotation of " + peer,
+                    pingStats.lost() == 0,
+                    pingStats + " (both directions)");
         });
         JoinToken token = token(Role.PEER);
-        step("7 operations at a follower", () -> checkFollowerOperations(token));
-        step("  join with a revoked token", () -> {
-            String output = expectJoinRejected("the revoked token", token, "was revoked");
+        step("7 Run CLI commands on a follower", () -> checkFollowerOperations(token));
+        step("  Reject a revoked token", () -> {
+            String output = expectJoinRejected("a revoked token", token, "was revoked");
             report.check(
-                    "the refused join changes nothing",
+                    "Rejected join changes no state",
                     useCount(fabric.runCliJson("token", "list"), token) == 1 && listsAllNodes(fabric.manager()),
-                    "uses and members");
+                    "compared token uses and node list");
             return output;
         });
-        checkFullMesh("all pairs in the end");
+        checkFullMesh("Full mesh after all scenarios");
     }
 
     /** Checks that a follower serves reads and writes, and revokes the token through it. */
@@ -230,24 +234,24 @@ public final class LabScenarios {
                 .map(row -> row.path("state").asString(""))
                 .toList();
         return report.check(
-                "status, token create, list, revoke and node list at a follower",
+                "Follower serves status, token and node commands",
                 servedLocally && states.equals(List.of("valid", "revoked", "revoked")) && listsAllNodes(follower),
-                follower + (follower == leader ? " leads, it is alone" : " follows"));
+                follower + (follower == leader ? " is the only manager" : " is a follower"));
     }
 
     /** Checks that a join fails with one line of output and exit status 1, and leaves nothing on the machine. */
     private String expectJoinRejected(String description, JoinToken token, String reason) {
-        String name = "a join with " + description + " is refused";
+        String name = "Join with " + description + " is rejected";
         try {
-            return report.check(name, false, fabric.addPeer(token, List.of()) + " was admitted");
+            return report.check(name, false, fabric.addPeer(token, List.of()) + " was allowed to join");
         } catch (NodeStartupException e) {
             TestMachine machine = e.node().machine();
             String output = String.join(" / ", e.node().tailOutput(2));
             if (machine instanceof NamespaceHost host) {
                 report.check(
-                        "the refused machine keeps nothing",
+                        "Rejected node leaves nothing behind",
                         host.interfaces().size() == 2 && !Files.exists(host.dataDirectory()),
-                        "interfaces and folder of " + host);
+                        "checked interfaces and data directory of " + host);
             }
             return report.check(
                     name,
@@ -261,7 +265,7 @@ public final class LabScenarios {
                 .valueStream()
                 .filter(row -> row.path("id").asString("").equals(token.id()))
                 .findFirst()
-                .orElseThrow(() -> new LabException("the list of tokens lacks " + token.id()));
+                .orElseThrow(() -> new LabException("token " + token.id() + " not found in the token list"));
     }
 
     private static int useCount(JsonNode tokenList, JoinToken token) {
@@ -294,12 +298,12 @@ public final class LabScenarios {
     }
 
     private void checkFullMesh(String checkName) {
-        step("  every node pings every other", () -> {
+        step("  Ping between all nodes", () -> {
             MeshReachability mesh = fabric.awaitMesh();
             report.check(
-                    "unique IPv4 and IPv6 addresses",
+                    "IPv4 and IPv6 addresses are unique",
                     mesh.hasUniqueAddresses(),
-                    "on the interfaces of " + mesh.nodes().size() + " nodes");
+                    "checked interfaces of " + mesh.nodes().size() + " nodes");
             return report.check(checkName, mesh.isComplete(), mesh.toString());
         });
     }
@@ -318,7 +322,9 @@ public final class LabScenarios {
                 .min()
                 .orElse(0);
         return report.check(
-                "wg show: recent handshakes", minRecent >= ages.size() - 1, minRecent + " peers on each node");
+                "All WireGuard handshakes are recent",
+                minRecent >= ages.size() - 1,
+                "at least " + minRecent + " per node");
     }
 
     /** Returns the age in seconds of each completed handshake. A peer on two interfaces is counted twice. */
@@ -342,7 +348,7 @@ public final class LabScenarios {
                         node.overlayAddresses(),
                         Optional.ofNullable(joinTimes.get(node)),
                         states.get(node.name())
-                                + (node == killedLeader ? ", was killed" : "")
+                                + (node == killedLeader ? ", restarted" : "")
                                 + (node == leader ? ", leader" : "")))
                 .toList();
     }

@@ -43,7 +43,7 @@ final class PrivateKeyScanner {
      */
     void addSecret(String label, byte[] bytes) {
         if (bytes.length < 2 * PREFIX_BYTES) {
-            throw new IllegalArgumentException("so few bytes are found everywhere");
+            throw new IllegalArgumentException("secret is too short to search for");
         }
         secrets.add(bytes.clone());
         labels.add(label);

@@ -43,7 +43,7 @@ public final class Await {
     public static Duration until(String description, Duration timeout, BooleanSupplier condition) {
         long start = System.nanoTime();
         if (!poll(timeout, condition)) {
-            throw new LabException("not within " + timeout.toSeconds() + " s: " + description);
+            throw new LabException("timed out after " + timeout.toSeconds() + " s waiting for: " + description);
         }
         return Durations.since(start);
     }

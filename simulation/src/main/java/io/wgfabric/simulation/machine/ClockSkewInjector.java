@@ -55,7 +55,7 @@ public final class ClockSkewInjector {
      * Sets the offset of a machine's wall clock, which may be negative. The process sees the change within a second.
      */
     public static void setOffset(LocalMachine machine, long offsetSeconds) {
-        machine.logEvent("clock " + offsetSeconds + " s");
+        machine.logEvent("Clock offset set to " + offsetSeconds + " s");
         machine.sh("printf %+ds $2 >$1.next; mv $1.next $1.clock", machine.disk(), offsetSeconds);
     }
 

@@ -31,10 +31,10 @@ public final class DebianPackages {
         }
         String names = String.join(" ", missing);
         if (!Shell.isInstalled("apt-get") || !isDebian(TestFiles.read(Path.of("/etc/os-release"), 0))) {
-            throw new LabException(
-                    "the lab needs more programs: install " + names + " (names as in Debian), then run it again");
+            throw new LabException("required programs are missing; install these Debian"
+                    + " packages or their equivalents and retry: " + names);
         }
-        progress.accept("installing with apt-get: " + names);
+        progress.accept("Installing with apt-get: " + names);
         List<String> installArguments = Shell.args(
                 "install",
                 "-q",

@@ -54,15 +54,14 @@ public final class KernelLimits {
         List<String> warnings = new ArrayList<>();
         int neighbors = nodes * (nodes - 1);
         if (limits.getOrDefault(NEIGHBOR_LIMIT, Integer.MAX_VALUE) < neighbors) {
-            warnings.add(nodes + " nodes have " + neighbors + " neighbours, and the kernel keeps "
-                    + limits.get(NEIGHBOR_LIMIT) + ": sysctl -w " + NEIGHBOR_LIMIT + "=" + 2 * neighbors);
+            warnings.add(nodes + " nodes need " + neighbors + " neighbor table entries, but the kernel limit is "
+                    + limits.get(NEIGHBOR_LIMIT) + ". Run: sysctl -w " + NEIGHBOR_LIMIT + "=" + 2 * neighbors);
         }
         int inotifyInstances = INTERFACES_PER_NODE * nodes + RESERVED_INOTIFY_INSTANCES;
         if (limits.getOrDefault(INOTIFY_LIMIT, Integer.MAX_VALUE) < inotifyInstances) {
             warnings.add(nodes + " nodes run " + INTERFACES_PER_NODE * nodes
-                    + " processes of wireguard-go while keys rotate, and the"
-                    + " kernel lets a user have " + limits.get(INOTIFY_LIMIT) + ": sysctl -w " + INOTIFY_LIMIT + "="
-                    + 2 * inotifyInstances);
+                    + " wireguard-go processes during key rotation, but the inotify instance limit is "
+                    + limits.get(INOTIFY_LIMIT) + ". Run: sysctl -w " + INOTIFY_LIMIT + "=" + 2 * inotifyInstances);
         }
         return warnings;
     }

@@ -97,9 +97,9 @@ public class LocalMachine extends TestMachine {
     @Override
     public final synchronized void start(Map<String, String> environment, List<String> arguments) {
         if (isRunning()) {
-            throw new LabException("the program of " + this + " runs already");
+            throw new LabException("main process of " + this + " is already running");
         }
-        logEvent("starts");
+        logEvent("Starting");
         outputOffset = logFile().toFile().length();
         paused = false;
         process = spawn(environment, logFile(), Shell.args(wrapper, mainCommand, arguments));
@@ -112,7 +112,7 @@ public class LocalMachine extends TestMachine {
 
     /** Returns the most recently started main process. */
     public final Process process() {
-        return Objects.requireNonNull(process, "the program was never started");
+        return Objects.requireNonNull(process, "main process was never started");
     }
 
     @Override
@@ -175,7 +175,8 @@ public class LocalMachine extends TestMachine {
 
     @Override
     public void disconnect() {
-        throw new LabException(this + " is a plain process and has no cable: take network namespaces or containers");
+        throw new LabException(
+                "cannot disconnect " + this + ": it is a plain process; use network namespaces or containers");
     }
 
     @Override

@@ -49,7 +49,7 @@ public final class ParallelTasks {
             if (e.getCause() instanceof RuntimeException cause) {
                 throw cause;
             }
-            throw new LabException("a node failed: " + e.getCause(), e);
+            throw new LabException("parallel task failed: " + e.getCause(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new LabException("interrupted", e);

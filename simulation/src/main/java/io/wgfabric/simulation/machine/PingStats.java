@@ -44,6 +44,6 @@ public record PingStats(int sent, int lost, Duration longestOutage) {
     @Override
     public String toString() {
         return lost + " of " + sent + " packets lost"
-                + (lost == 0 ? "" : ", at most " + Durations.format(longestOutage) + " without an answer");
+                + (lost == 0 ? "" : ", longest outage " + Durations.format(longestOutage));
     }
 }

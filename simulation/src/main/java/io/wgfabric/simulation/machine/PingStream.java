@@ -55,8 +55,8 @@ public final class PingStream implements AutoCloseable {
     public void awaitReplies(int count) {
         Map<Direction, Long> baseline =
                 directions.stream().collect(Collectors.toMap(direction -> direction, Direction::replyCount));
-        baseline.forEach((direction, initialCount) ->
-                Await.until(direction.from() + " gets answers", () -> direction.replyCount() >= initialCount + count));
+        baseline.forEach((direction, initialCount) -> Await.until(
+                "ping replies on " + direction.from(), () -> direction.replyCount() >= initialCount + count));
     }
 
     /**
@@ -81,7 +81,8 @@ public final class PingStream implements AutoCloseable {
     public PingStats stop() {
         Optional<PingStats> total = directions.stream().map(Direction::stats).reduce(PingStats::plus);
         close();
-        return total.filter(stats -> stats.sent() > 0).orElseThrow(() -> new LabException("fping counted nothing"));
+        return total.filter(stats -> stats.sent() > 0)
+                .orElseThrow(() -> new LabException("fping did not report any packets"));
     }
 
     /** Stops the pings without collecting statistics. Idempotent. */

@@ -105,12 +105,12 @@ public final class Shell {
         try {
             process.getOutputStream().close();
             if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new LabException("'" + String.join(" ", command) + "' did not end in " + timeout.toSeconds()
+                throw new LabException("'" + String.join(" ", command) + "' timed out after " + timeout.toSeconds()
                         + " s: " + err.text());
             }
             return new Result(process.exitValue(), out.text(), err.text());
         } catch (IOException e) {
-            throw new LabException("cannot talk to '" + command.get(0) + "': " + e.getMessage(), e);
+            throw new LabException("I/O error while running '" + command.get(0) + "': " + e.getMessage(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new LabException("interrupted", e);

@@ -24,7 +24,7 @@ public final class TestFiles {
         try {
             return Files.createDirectories(directory);
         } catch (IOException e) {
-            throw new LabException("cannot make " + directory + ": " + e.getMessage(), e);
+            throw new LabException("cannot create directory " + directory + ": " + e.getMessage(), e);
         }
     }
 
@@ -33,7 +33,7 @@ public final class TestFiles {
         try {
             return Files.createTempDirectory(createDirectories(parent.toAbsolutePath()), prefix);
         } catch (IOException e) {
-            throw new LabException("cannot make a folder in " + parent + ": " + e.getMessage(), e);
+            throw new LabException("cannot create a temporary directory in " + parent + ": " + e.getMessage(), e);
         }
     }
 

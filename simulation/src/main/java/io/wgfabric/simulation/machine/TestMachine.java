@@ -89,7 +89,7 @@ public abstract class TestMachine {
 
     /** Waits for the main process to exit and returns its exit status. */
     public final int awaitExit() {
-        Await.until("the program of " + name + " ends", () -> !isRunning());
+        Await.until("the main process of " + name + " to exit", () -> !isRunning());
         return exitStatus().orElseThrow();
     }
 
@@ -128,7 +128,7 @@ public abstract class TestMachine {
         Shell.Result result = run(Shell.args("fping", "-a", "-r1", "-B1", "-t500", "-i10", targets));
         // Exit status 1 means that some targets are unreachable.
         if (result.status() > 1) {
-            throw new LabException("fping on " + name + " failed: " + result.reason());
+            throw new LabException("fping failed on " + name + ": " + result.reason());
         }
         Set<Address> unreachable = new TreeSet<>(targets);
         result.out().lines().map(Address::parse).forEach(unreachable::remove);
@@ -142,7 +142,7 @@ public abstract class TestMachine {
     /** Pings the target every 50 ms until it replies, and returns the elapsed time. */
     public final Duration awaitPing(Address target) {
         return Await.until(
-                target + " answers " + name,
+                "a ping reply from " + target + " to " + name,
                 () -> run("fping", "-r20", "-B1", "-t50", target.toString()).ok());
     }
 

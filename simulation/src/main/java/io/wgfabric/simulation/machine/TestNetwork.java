@@ -91,7 +91,7 @@ public abstract class TestNetwork implements AutoCloseable {
 
     protected final synchronized void requireOpen() {
         if (closed) {
-            throw new LabException("the lab is closed");
+            throw new LabException("test network is closed");
         }
     }
 

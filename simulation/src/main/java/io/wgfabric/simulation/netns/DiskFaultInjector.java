@@ -70,7 +70,7 @@ public final class DiskFaultInjector {
     /** Waits until the kernel has released the disk and detached its loop device. */
     private static void awaitDetached(NamespaceHost host) {
         Await.until(
-                "the disk of " + host + " is free",
+                "the loop device of " + host + " to be detached",
                 () -> host.sh("losetup -j $1", image(host)).isEmpty());
     }
 }

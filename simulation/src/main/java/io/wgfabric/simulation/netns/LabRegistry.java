@@ -47,7 +47,7 @@ final class LabRegistry {
         } catch (DirectoryNotEmptyException e) {
             // Another lab has just registered.
         } catch (IOException e) {
-            throw new LabException("cannot remove what is in " + DIRECTORY + ": " + e.getMessage(), e);
+            throw new LabException("cannot remove lab entry from " + DIRECTORY + ": " + e.getMessage(), e);
         }
     }
 

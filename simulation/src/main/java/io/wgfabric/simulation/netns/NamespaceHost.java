@@ -43,7 +43,7 @@ public final class NamespaceHost extends LocalMachine {
     }
 
     void setAddress(Address newAddress) {
-        logEvent("moves from " + address + " to " + newAddress);
+        logEvent("Address changed from " + address + " to " + newAddress);
         address = newAddress;
     }
 
@@ -104,7 +104,8 @@ public final class NamespaceHost extends LocalMachine {
         String version = name.startsWith("systemd") ? "=" + sh("dpkg-query -W -f '${Version}' systemd") : "";
         Shell.runChecked("env", "-C", disk().toString(), "apt-get", "download", name + version);
         Process holder = spawnPiped(Shell.args("sh", "-ec", script, disk()));
-        Await.until(name + " is unpacked", COMMAND_TIMEOUT, () -> Files.exists(disk().resolve("unpacked")));
+        Await.until(
+                "package " + name + " to be unpacked", COMMAND_TIMEOUT, () -> Files.exists(disk().resolve("unpacked")));
         overlayPid = holder.pid();
     }
 

@@ -79,7 +79,7 @@ public final class NamespaceNetwork extends TestNetwork {
     /** Returns the reason why network namespaces cannot be used on this host, or empty if they can. */
     public static Optional<String> unavailableReason() {
         if (!System.getProperty("os.name", "").startsWith("Linux")) {
-            return Optional.of("network namespaces exist on Linux only");
+            return Optional.of("network namespaces require Linux");
         }
         for (String program : PACKAGES.keySet()) {
             if (!Shell.isInstalled(program)) {
@@ -89,7 +89,7 @@ public final class NamespaceNetwork extends TestNetwork {
         LabId probe = LabId.next();
         Shell.Result result = Shell.run("ip", "netns", "add", probe.namespace("net"));
         Shell.run("ip", "netns", "del", probe.namespace("net"));
-        return result.ok() ? Optional.empty() : Optional.of("cannot make network namespaces: " + result.reason());
+        return result.ok() ? Optional.empty() : Optional.of("cannot create network namespaces: " + result.reason());
     }
 
     /** Creates a network that writes its logs to {@link #LOGS}. */
@@ -106,14 +106,14 @@ public final class NamespaceNetwork extends TestNetwork {
     public static NamespaceNetwork open(Topology topology, Path logDirectory, Consumer<String> progress) {
         if (!Shell.run("id", "-u").out().strip().equals("0")) {
             throw new LabException(
-                    "the lab makes network namespaces and WireGuard interfaces and must run as root: use sudo");
+                    "the lab must run as root to create network namespaces and WireGuard interfaces; use sudo");
         }
         DebianPackages.ensureInstalled(PACKAGES, progress);
         unavailableReason().ifPresent(reason -> {
-            throw new LabException("this machine cannot have the lab: " + reason);
+            throw new LabException("cannot run the lab on this host: " + reason);
         });
         if (removeAbandoned() > 0) {
-            progress.accept("removed the remains of a lab that had been killed");
+            progress.accept("Removed resources left behind by a killed lab");
         }
         return new NamespaceNetwork(topology, logDirectory);
     }
@@ -147,20 +147,20 @@ public final class NamespaceNetwork extends TestNetwork {
     public String ensureWireGuard(Consumer<String> progress) {
         DebianPackages.ensureInstalled(Map.of("wg", "wireguard-tools"), progress);
         if (kernelHasWireGuard()) {
-            return "WireGuard of the kernel";
+            return "kernel WireGuard";
         }
         String program = System.getenv().getOrDefault(USERSPACE_VARIABLE, "");
         if (program.isBlank()) {
             program = "wireguard-go";
             DebianPackages.ensureInstalled(Map.of(program, program), progress);
         } else if (!Shell.isInstalled(program)) {
-            throw new LabException("'" + program + "', which " + USERSPACE_VARIABLE + " names, is not installed");
+            throw new LabException("'" + program + "' (set in " + USERSPACE_VARIABLE + ") is not installed");
         }
         if (!Files.exists(Path.of("/dev/net/tun"))) {
-            throw new LabException("this kernel has no WireGuard, and /dev/net/tun is missing: load the module tun"
-                    + " (in a container: --device /dev/net/tun)");
+            throw new LabException("neither kernel WireGuard nor /dev/net/tun is available; load the tun module"
+                    + " (in a container, pass --device /dev/net/tun)");
         }
-        return program + ", since this kernel has no WireGuard";
+        return program + " because kernel WireGuard is not available";
     }
 
     public boolean kernelHasWireGuard() {
@@ -199,7 +199,7 @@ public final class NamespaceNetwork extends TestNetwork {
         NamespaceHost host = connect(router, name, Address.parse(address));
         // The kernel can take a second to detect the carrier and drops packets until then.
         Await.until(
-                "the line of " + host + " carries",
+                "the link of " + host + " to come up",
                 () -> host.sh("ip link show eth0").contains("state UP"));
         return host;
     }
@@ -228,7 +228,7 @@ public final class NamespaceNetwork extends TestNetwork {
     }
 
     private synchronized RouterPort port(NamespaceHost host) {
-        return Objects.requireNonNull(ports.get(host), "a host of another network");
+        return Objects.requireNonNull(ports.get(host), "host belongs to a different network");
     }
 
     /**

@@ -44,7 +44,7 @@ final class NetworkNamespaces {
 
     /** Kills all processes in the namespaces. Repeats until none remain, because a process may have just forked. */
     static void killProcesses(List<String> namespaces) {
-        Await.until("the processes of " + namespaces + " end", () -> {
+        Await.until("all processes in " + namespaces + " to exit", () -> {
             List<ProcessHandle> remaining = namespaces.stream()
                     .flatMap(namespace -> processes(namespace).stream())
                     .toList();

@@ -146,10 +146,9 @@ final class DurabilityChecker {
         }
         InvariantViolationException.check(
                 matches,
-                member + " found term " + restored.term() + ", vote " + restored.vote() + ", entries to "
-                        + (restored.baseIndex() + restored.entries().size()) + ", but had said term " + term + ", vote "
-                        + vote
-                        + ", entries to " + lastIndex);
+                member + " recovered term " + restored.term() + ", vote " + restored.vote() + ", last index "
+                        + (restored.baseIndex() + restored.entries().size()) + ", but had acknowledged term " + term
+                        + ", vote " + vote + ", last index " + lastIndex);
         expected.snapshotIndex = restored.snapshot().index();
         expected.probation = restored.probation();
         return expected;

@@ -165,10 +165,10 @@ final class FabricWorkload {
     private void checkOutcome(ClientRequest request, Outcome outcome) {
         Outcome previous = request.outcome;
         if (previous != null && !previous.equals(outcome)) {
-            throw new InvariantViolationException("request " + request.id + " was answered twice and differently");
+            throw new InvariantViolationException("request " + request.id + " received two different responses");
         }
         if (!outcome.equals(checker.outcomeOf(request.actor, request.id))) {
-            throw new InvariantViolationException("request " + request.id + " was acknowledged but is not applied");
+            throw new InvariantViolationException("request " + request.id + " was acknowledged but not applied");
         }
         request.outcome = outcome;
         completed.add(request);
@@ -203,7 +203,7 @@ final class FabricWorkload {
         notApplied.forEach((request, reason) -> {
             if (checker.outcomeOf(request.actor, request.id) != null) {
                 throw new InvariantViolationException(
-                        "request " + request.id + " was said not to be applied, but is: " + reason);
+                        "request " + request.id + " was applied although it was reported as not applied: " + reason);
             }
         });
         checker.checkFinalState(cluster);

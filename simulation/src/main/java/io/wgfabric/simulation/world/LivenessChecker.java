@@ -51,7 +51,7 @@ final class LivenessChecker {
         long initialCommitIndex = cluster.raftChecker().commitIndex();
         for (int round = 0; !committed; round++) {
             if (cluster.now() - startMillis > COMMIT_TIMEOUTS * electionTimeout()) {
-                fail("nothing was committed for " + COMMIT_TIMEOUTS + " election timeouts");
+                fail("no command was committed within " + COMMIT_TIMEOUTS + " election timeouts");
                 break;
             }
             runRound(round);
@@ -66,7 +66,7 @@ final class LivenessChecker {
         int leaderChanges = cluster.raftChecker().unplannedElections() - elections;
         // A leader that is removed from the configuration steps down, which causes a legitimate election.
         if (leaderChanges > MAX_LEADER_CHANGES && cluster.raftChecker().lastConfigIndex() <= initialCommitIndex) {
-            fail("there were " + leaderChanges + " leaders more within " + STABILITY_TIMEOUTS + " election timeouts");
+            fail("leader changed " + leaderChanges + " times within " + STABILITY_TIMEOUTS + " election timeouts");
         }
         cluster.members().forEach(member -> member.setClockAccurate(false));
     }
@@ -95,7 +95,7 @@ final class LivenessChecker {
     private void fail(String message) {
         if (cluster.isQuorum(connected::contains)) {
             throw new InvariantViolationException(
-                    message + ", though " + connected + " are connected:" + cluster.describe());
+                    message + ", although " + connected + " are connected:" + cluster.describe());
         }
     }
 }

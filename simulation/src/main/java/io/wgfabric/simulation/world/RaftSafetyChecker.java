@@ -70,7 +70,7 @@ final class RaftSafetyChecker {
         String previous = votes.putIfAbsent(new VoteKey(member, term), candidate);
         if (previous != null && !previous.equals(candidate)) {
             throw new InvariantViolationException(
-                    member + " voted for " + previous + " and for " + candidate + " in term " + term);
+                    member + " voted for both " + previous + " and " + candidate + " in term " + term);
         }
     }
 
@@ -90,7 +90,7 @@ final class RaftSafetyChecker {
                     && core.termAt(index) == expected.entry().term();
             if (!present && expected.commitTerm() < core.term()) {
                 throw new InvariantViolationException(
-                        "leader " + member + " of term " + core.term() + " lacks the committed entry " + index);
+                        "leader " + member + " of term " + core.term() + " is missing committed entry " + index);
             }
         }
     }
@@ -103,11 +103,12 @@ final class RaftSafetyChecker {
                 logged.putIfAbsent(new LogPosition(entry.index(), entry.term()), new LoggedEntry(entry, previousTerm));
         if (expected != null) {
             if (!sameEntry(expected.entry(), entry)) {
-                throw new InvariantViolationException("two entries at " + entry.index() + " in term " + entry.term());
+                throw new InvariantViolationException(
+                        "two different entries have index " + entry.index() + " and term " + entry.term());
             }
             if (expected.previousTerm() != previousTerm) {
                 throw new InvariantViolationException(
-                        "two logs before entry " + entry.index() + " of term " + entry.term());
+                        "logs differ before entry " + entry.index() + " of term " + entry.term());
             }
         }
     }
@@ -119,11 +120,11 @@ final class RaftSafetyChecker {
     void checkMembershipChange(String leader, RaftEntry change, long previousConfigIndex, boolean established) {
         if (!established) {
             throw new InvariantViolationException(
-                    leader + " began a change of the voters before it committed in term " + change.term());
+                    leader + " started a membership change before committing an entry in term " + change.term());
         }
         if (previousConfigIndex > commitIndex()) {
-            throw new InvariantViolationException(leader + " began a change of the voters at " + change.index()
-                    + " while the one at " + previousConfigIndex + " is not committed");
+            throw new InvariantViolationException(leader + " started a membership change at index " + change.index()
+                    + " while the change at index " + previousConfigIndex + " is uncommitted");
         }
     }
 
@@ -135,7 +136,7 @@ final class RaftSafetyChecker {
         }
         if (2 * count <= configuration.voters().size()) {
             throw new InvariantViolationException(leader + " committed entry " + entry.index() + " of term "
-                    + entry.term() + " that only " + holders + " of " + configuration + " hold");
+                    + entry.term() + " without a quorum: stored only on " + holders + " of " + configuration);
         }
         committed.add(new CommittedEntry(entry, term));
         lastConfigIndex = entry.kind() == RaftEntry.Kind.CONFIGURATION ? entry.index() : lastConfigIndex;
@@ -150,34 +151,33 @@ final class RaftSafetyChecker {
     void checkCommitIndex(String member, RaftCore core, long from) {
         InvariantViolationException.check(
                 core.commitIndex() <= commitIndex(),
-                member + " has commit index " + core.commitIndex() + ", but nobody committed it");
+                member + " has commit index " + core.commitIndex() + ", which no leader has committed");
         for (long index = Math.max(from, core.baseIndex() + 1); index <= core.commitIndex(); index++) {
             if (core.termAt(index) != committedAt(index).term()) {
-                throw new InvariantViolationException(member + " has entry " + index + " of term " + core.termAt(index)
-                        + " as committed, but the one of term "
-                        + committedAt(index).term() + " is");
+                throw new InvariantViolationException(member + " committed entry " + index + " with term "
+                        + core.termAt(index) + ", but the committed entry has term "
+                        + committedAt(index).term());
             }
         }
     }
 
     /** Checks that an applied entry was committed and produces the same state on every member. */
     void checkApplied(String member, long index, byte[] command, long digest) {
-        InvariantViolationException.check(
-                index <= commitIndex(), member + " applied entry " + index + ", which nobody committed");
+        InvariantViolationException.check(index <= commitIndex(), member + " applied uncommitted entry " + index);
         if (!Arrays.equals(command, committedAt(index).data())) {
             throw new InvariantViolationException(
-                    member + " applied another command at " + index + " than was committed");
+                    member + " applied a command at index " + index + " that differs from the committed one");
         }
         Long previous = digests.putIfAbsent(index, digest);
         InvariantViolationException.check(
-                previous == null || previous == digest, member + " has another state at " + index);
+                previous == null || previous == digest, member + " has a divergent state at index " + index);
     }
 
     void checkRestored(String member, long index, long digest) {
         Long previous = digests.get(index);
         InvariantViolationException.check(
                 index == 0 || (previous != null && previous == digest),
-                member + " got a snapshot at " + index + " with a state that nobody had");
+                member + " restored a snapshot with a divergent state at index " + index);
     }
 
     private static boolean sameEntry(RaftEntry a, RaftEntry b) {

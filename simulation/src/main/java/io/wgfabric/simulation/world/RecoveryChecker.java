@@ -43,7 +43,8 @@ final class RecoveryChecker {
         if (!cluster.canRecover()) {
             return;
         }
-        throw new InvariantViolationException("no progress after all was well again:" + cluster.describe());
+        throw new InvariantViolationException(
+                "cluster did not recover after all faults were removed:" + cluster.describe());
     }
 
     /**
@@ -85,7 +86,7 @@ final class RecoveryChecker {
             }
             if (digest != null && digest != process.replica().digest()) {
                 throw new InvariantViolationException(
-                        "members have applied the same and have different states:" + cluster.describe());
+                        "members applied the same entries but have different states:" + cluster.describe());
             }
             digest = process.replica().digest();
         }

@@ -109,12 +109,12 @@ final class SimulatedAgent {
                 && (offered.epoch() < previous.epoch()
                         || (offered.epoch() == previous.epoch()
                                 && offered.revision().isBefore(previous.revision())))) {
-            throw new InvariantViolationException("the agent of " + node + " went back from revision "
-                    + previous.revision() + " to " + offered.revision());
+            throw new InvariantViolationException("agent " + node + " rolled back from revision " + previous.revision()
+                    + " to " + offered.revision());
         }
         if (!offered.equals(agents.expectedNetmap(offered.revision().number()))) {
-            throw new InvariantViolationException("the agent of " + node + " has a configuration of revision "
-                    + offered.revision() + " that was not committed");
+            throw new InvariantViolationException("agent " + node
+                    + " accepted a netmap that does not match the committed state at revision " + offered.revision());
         }
         stored = offered;
         current = offered;

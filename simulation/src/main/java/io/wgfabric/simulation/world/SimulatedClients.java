@@ -87,7 +87,7 @@ final class SimulatedClients {
                         indexByCommand.put(ByteBuffer.wrap(entry.data()).getLong(), scannedIndex);
                 InvariantViolationException.check(
                         previousIndex == null,
-                        "the command at " + previousIndex + " is at " + scannedIndex + " once more");
+                        "duplicate command at log indexes " + previousIndex + " and " + scannedIndex);
             }
         }
     }
@@ -106,7 +106,7 @@ final class SimulatedClients {
                             checkRead(member.id(), applied, minIndex);
                             InvariantViolationException.check(
                                     observedRevision >= minRevision,
-                                    "a read at " + member.id() + " missed revision " + minRevision);
+                                    "stale read on " + member.id() + ": missed acknowledged revision " + minRevision);
                         });
                     }
                 });
@@ -116,7 +116,8 @@ final class SimulatedClients {
         reads++;
         InvariantViolationException.check(
                 applied >= minIndex,
-                "a read at " + member + " saw entry " + applied + " but " + minIndex + " was committed before");
+                "stale read on " + member + ": observed index " + applied + ", but index " + minIndex
+                        + " was already committed");
     }
 
     /** Requests a membership change. */

@@ -78,7 +78,7 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
                 mailbox,
                 Runnable::run,
                 member::nanos,
-                () -> "nobody answers");
+                () -> "no member is responding");
         applier = new LogApplier(
                 replica,
                 requests,
@@ -208,13 +208,13 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
         reportElection();
         recordDurable(effects);
         if (core.lastIndex() != member.durable().lastIndex()) {
-            throw new InvariantViolationException(member.id() + " has entries to " + core.lastIndex()
-                    + " in memory, but to " + member.durable().lastIndex() + " on disk");
+            throw new InvariantViolationException(member.id() + " has last index " + core.lastIndex()
+                    + " in memory but " + member.durable().lastIndex() + " on disk");
         }
         VoterConfiguration configuration = member.durable().configuration();
         if (configuration != checkedConfiguration && !configuration.equals(core.configuration())) {
-            throw new InvariantViolationException(
-                    member.id() + " counts " + core.configuration() + ", but its log says " + configuration);
+            throw new InvariantViolationException(member.id() + " uses configuration " + core.configuration()
+                    + ", but its log contains " + configuration);
         }
         checkedConfiguration = configuration;
         member.setInFlightEffects(null);
@@ -247,7 +247,7 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
         RaftSafetyChecker checker = cluster.raftChecker();
         boolean isLeader = core.role() == RaftCore.Role.LEADER;
         if (core.term() < checkedTerm || core.commitIndex() < checkedCommit) {
-            throw new InvariantViolationException(member.id() + ": term or commit index went back");
+            throw new InvariantViolationException("term or commit index of " + member.id() + " decreased");
         }
         justElected = isLeader && (!wasLeader || core.term() != checkedTerm);
         if (!isLeader
@@ -255,7 +255,7 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
                 && !effects.earlyMessages().isEmpty()) {
             // A member elected during its own removal must lead until the removal is committed (section 4.2.2).
             throw new InvariantViolationException(
-                    member.id() + " was elected in term " + core.term() + " and gave up in the same step");
+                    member.id() + " was elected in term " + core.term() + " and stepped down in the same step");
         }
         for (RaftEntry entry : effects.entries()) {
             checker.checkLogMatching(entry, core.termAt(entry.index() - 1));
@@ -277,7 +277,7 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
         if (asLeader && core.commitIndex() > checker.commitIndex()) {
             if (core.termAt(core.commitIndex()) != core.term()) {
                 throw new InvariantViolationException(
-                        member.id() + " committed entry " + core.commitIndex() + " of an earlier term");
+                        member.id() + " directly committed entry " + core.commitIndex() + " from an earlier term");
             }
             VoterConfiguration configuration = member.durable().configuration();
             for (RaftEntry entry : effects.entries()) {

@@ -177,7 +177,7 @@ final class SimulatedRaftMember {
                 disk.losePower(random);
             }
         } catch (IOException e) {
-            throw new InvariantViolationException(id + " cannot start: " + e.getMessage(), e);
+            throw new InvariantViolationException(id + " failed to start: " + e.getMessage(), e);
         } finally {
             crashTrigger.arm(0);
         }
@@ -196,11 +196,11 @@ final class SimulatedRaftMember {
             crash(random.nextBoolean(), random);
         } catch (SimulatedProcess.HaltedException e) {
             if (!(e.getCause() instanceof SimulatedDiskException)) {
-                throw new InvariantViolationException(id + " halts: " + e.getCause(), e);
+                throw new InvariantViolationException(id + " halted unexpectedly: " + e.getCause(), e);
             }
             crash(random.nextBoolean(), random);
         } catch (IOException e) {
-            throw new InvariantViolationException(id + " halts: " + e, e);
+            throw new InvariantViolationException(id + " halted unexpectedly: " + e, e);
         } finally {
             crashTrigger.arm(0);
         }

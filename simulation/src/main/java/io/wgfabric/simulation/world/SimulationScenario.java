@@ -62,7 +62,7 @@ public record SimulationScenario(long seed, SimulationProfile profile, List<Simu
                 return entry.getKey();
             }
         }
-        throw new IllegalArgumentException("the dice show more than the weights");
+        throw new IllegalArgumentException("random value exceeds the total weight");
     }
 
     /** Returns a scenario with the same seed and profile but different actions. */

@@ -36,7 +36,7 @@ public record SimulationStats(
         return String.format(
                 Locale.ROOT,
                 "%,d seeds, %,d steps, %.1f virtual hours, %,d entries committed, %,d crashes, %,d elections,"
-                        + " %,d changes of the voters, %,d reads, %,d violations",
+                        + " %,d membership changes, %,d reads, %,d violations",
                 seeds,
                 steps,
                 virtualMillis / 3_600_000.0,

@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * exit status is 0 if all invariants held, 1 on a violation and 2 on a usage error.
  */
 public final class SimulatorMain {
-    private static final String USAGE =
-            "usage: Simulate --seeds FROM..TO [--threads N] [--actions N] [--shrink] | --seed S [--actions N] [--shrink]";
+    private static final String USAGE = "Usage: SimulatorMain --seeds FROM..TO [--threads N] [--actions"
+            + " N] [--shrink] | --seed S [--actions N] [--shrink]";
     private static final int PROGRESS_SECONDS = 10;
     private static final int SHRINK_ATTEMPTS = 3_000;
     /** The number of violations after which the run stops, because further ones would be repeats. */

@@ -90,7 +90,7 @@ final class StateMachineChecker {
             expected = new EncodedOutcome(result.outcome(), StateCodec.encode(result.outcome()));
             outcomeByIndex.put(index, expected);
         } else if (!expected.outcome().equals(result.outcome())) {
-            throw new InvariantViolationException("two members answer entry " + index + " differently");
+            throw new InvariantViolationException("members computed different outcomes for entry " + index);
         }
         if (index % FULL_COMPARE_INTERVAL == 0) {
             checkStateMatches("a member", result.state());
@@ -105,8 +105,7 @@ final class StateMachineChecker {
     private void checkStateMatches(String member, FabricState state) {
         long revision = state.revision().number();
         if (revision >= history.size() || !stateAt(revision).equals(state)) {
-            throw new InvariantViolationException(
-                    member + " has a state of revision " + revision + " that nobody else has");
+            throw new InvariantViolationException(member + " has a divergent state at revision " + revision);
         }
     }
 
@@ -142,20 +141,21 @@ final class StateMachineChecker {
         }
         Instant now = trueTime.instant();
         Instant time = result.state().time();
-        InvariantViolationException.check(!time.isAfter(now), "the state's time is " + time + ", but it is " + now);
+        InvariantViolationException.check(
+                !time.isAfter(now), "cluster time " + time + " is ahead of the true time " + now);
         if (!(result.outcome() instanceof Outcome.Accepted)) {
             boolean expired = command instanceof InternalCommand.JoinNode join
                     && result.outcome() instanceof Outcome.Rejected rejected
                     && rejected.rejection().reason() == Rejection.Reason.TOKEN_EXPIRED
                     && longLivedTokens.contains(join.token());
-            InvariantViolationException.check(
-                    !expired, "a token expired within seconds that is good for hours: " + command);
+            InvariantViolationException.check(!expired, "token with a TTL of hours expired within seconds: " + command);
         } else if (command instanceof InternalCommand.CreateToken create
                 && create.ttl().compareTo(LONG_TTL) >= 0) {
             longLivedTokens.add(create.token());
         } else {
             InvariantViolationException.check(
-                    !(command instanceof InternalCommand.EndQuarantine), "a quarantine of hours ended: " + command);
+                    !(command instanceof InternalCommand.EndQuarantine),
+                    "quarantine with a duration of hours ended early: " + command);
         }
     }
 
@@ -169,7 +169,7 @@ final class StateMachineChecker {
                         != before.audit().count() + before.routineAudit().count() + 1
                 || !AuditChain.verify(oldChain.lastHash(), entry)
                 || !entry.hash().equals(newChain.lastHash())) {
-            throw new InvariantViolationException("the audit chain breaks at entry " + entry.number());
+            throw new InvariantViolationException("audit chain is broken at entry " + entry.number());
         }
     }
 
@@ -182,7 +182,8 @@ final class StateMachineChecker {
         int used = joinCounts.merge(id, 1, Integer::sum);
         Token token = after.tokens().get(id);
         if (token == null || (token.uses() > 0 && used > token.uses())) {
-            throw new InvariantViolationException("token " + id + " admitted " + used + " nodes: " + token);
+            throw new InvariantViolationException(
+                    "token " + id + " exceeded its use limit with " + used + " joins: " + token);
         }
     }
 
@@ -190,7 +191,8 @@ final class StateMachineChecker {
         Set<Address> addresses = new HashSet<>();
         for (Node node : after.nodes().values()) {
             for (Address address : node.addresses()) {
-                InvariantViolationException.check(addresses.add(address), "two nodes have the address " + address);
+                InvariantViolationException.check(
+                        addresses.add(address), "address " + address + " is assigned to two nodes");
             }
         }
     }
@@ -201,7 +203,8 @@ final class StateMachineChecker {
             SimulatedProcess process = member.process();
             if (process != null
                     && !StateCodec.digest(process.replica().state()).equals(StateCodec.digest(latestState()))) {
-                throw new InvariantViolationException(member.id() + " has another digest than the others");
+                throw new InvariantViolationException(
+                        "state digest of " + member.id() + " differs from the other members");
             }
         }
     }

@@ -15,9 +15,10 @@ final class ContainerSupportTest {
         String owner = DockerEngine.labels("c").getOrDefault(DockerEngine.OWNER_LABEL, "");
         String[] parts = owner.split("/", -1);
         assertFalse(DockerEngine.isAbandoned(owner));
-        assertTrue(DockerEngine.isAbandoned(parts[0] + "/" + parts[1] + "/1"), "the process id is used again");
+        assertTrue(
+                DockerEngine.isAbandoned(parts[0] + "/" + parts[1] + "/1"), "a reused PID must not count as the owner");
         assertFalse(DockerEngine.isAbandoned("elsewhere/" + parts[1] + "/1"));
-        assertFalse(DockerEngine.isAbandoned("not ours"));
+        assertFalse(DockerEngine.isAbandoned("malformed label"));
     }
 
     @Test

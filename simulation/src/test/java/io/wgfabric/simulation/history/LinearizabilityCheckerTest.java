@@ -251,7 +251,7 @@ final class LinearizabilityCheckerTest {
                     "round " + round + ": " + history);
             violations += linearizable ? 0 : 1;
         }
-        assertTrue(violations > 300, "only " + violations + " of these histories were wrong: too few to learn from");
+        assertTrue(violations > 300, "too few non-linearizable histories for a meaningful comparison: " + violations);
     }
 
     /**
@@ -275,6 +275,6 @@ final class LinearizabilityCheckerTest {
                 assertTrue(BruteForceChecker.isLinearizable(new CasRegisterModel(), mutated), mutated.toString());
             }
         }
-        assertTrue(rejected > 250, "only " + rejected + " of 500 mutations were rejected");
+        assertTrue(rejected > 250, "only " + rejected + " of 500 mutated histories were rejected");
     }
 }

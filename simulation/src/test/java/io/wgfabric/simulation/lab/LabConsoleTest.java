@@ -27,10 +27,10 @@ final class LabConsoleTest {
     void printsOnePlainLinePerStepWithoutTerminal() {
         LabConsole console = console(false, false);
         console.beginStep("1 bootstrap");
-        console.setActivity("m1 starts");
-        console.endStep(LabConsole.StepStatus.OK, Duration.ofMillis(1500), "m1 serves");
+        console.setActivity("m1 is starting");
+        console.endStep(LabConsole.StepStatus.OK, Duration.ofMillis(1500), "m1 is ready");
         assertEquals(
-                "  ok     1 bootstrap                               1.50 s  m1 serves" + System.lineSeparator(),
+                "  ok     1 bootstrap                               1.50 s  m1 is ready" + System.lineSeparator(),
                 output());
     }
 
@@ -50,7 +50,7 @@ final class LabConsoleTest {
         console.mute();
         console.beginStep("1 bootstrap");
         console.endStep(LabConsole.StepStatus.FAILED, Duration.ZERO, "killed");
-        console.println("a stack of excuses");
+        console.println("suppressed output");
         console.printUnmuted("removed");
         assertEquals("removed" + System.lineSeparator(), output());
     }
@@ -60,7 +60,7 @@ final class LabConsoleTest {
         LabReport report = new LabReport();
         LabConsole console = console(false, false);
         report.runStep(console, "1 rotation", () -> {
-            report.check("nothing lost", false, "3 lost");
+            report.check("no packet loss", false, "3 lost");
             return "3 lost";
         });
         report.runStep(console, "2 next", () -> "fine");
@@ -75,10 +75,10 @@ final class LabConsoleTest {
         assertThrows(
                 LabException.class,
                 () -> report.runStep(console, "1 bootstrap", () -> {
-                    throw new LabException("m1 did not serve");
+                    throw new LabException("m1 failed to start");
                 }));
         assertEquals(1, report.failureCount());
-        assertTrue(output().contains("m1 did not serve"), output());
+        assertTrue(output().contains("m1 failed to start"), output());
         assertFalse(output().contains("\u001b"), output());
     }
 }

@@ -20,7 +20,7 @@ final class LabReportTest {
         assertEquals(1, report.failureCount());
         assertEquals(
                 List.of(
-                        "CHECK          RESULT   MEASURED",
+                        "CHECK          RESULT   DETAILS",
                         "all pairs      ok       72 of 72",
                         "key rotation   FAILED   3 packets lost"),
                 report.formatChecks());

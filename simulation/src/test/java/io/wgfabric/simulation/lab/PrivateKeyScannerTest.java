@@ -35,10 +35,10 @@ final class PrivateKeyScannerTest {
             System.arraycopy(key, 0, content, offset, key.length);
             Path file = directory.resolve("at-" + offset);
             Files.write(file, content);
-            assertEquals(Set.of("p1"), scanner.scanFiles(file), "at " + offset);
+            assertEquals(Set.of("p1"), scanner.scanFiles(file), "key at offset " + offset);
             content[offset + 31] ^= 1;
             Files.write(file, content);
-            assertEquals(Set.of(), scanner.scanFiles(file), "nearly, at " + offset);
+            assertEquals(Set.of(), scanner.scanFiles(file), "near match at offset " + offset);
         }
     }
 
@@ -56,7 +56,7 @@ final class PrivateKeyScannerTest {
         String secret = "a secret that only the other process holds";
         PrivateKeyScanner memoryScanner = new PrivateKeyScanner();
         memoryScanner.addSecret("other", secret.getBytes(StandardCharsets.US_ASCII));
-        memoryScanner.addSecret("nobody", "what nobody holds at all".getBytes(StandardCharsets.US_ASCII));
+        memoryScanner.addSecret("absent", "a secret that no process holds".getBytes(StandardCharsets.US_ASCII));
         ProcessBuilder builder = new ProcessBuilder("sh", "-c", "echo ready; read line; echo $HELD$line");
         builder.environment().put("HELD", secret);
         Process process = builder.start();

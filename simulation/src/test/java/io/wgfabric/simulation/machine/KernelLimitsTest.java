@@ -20,10 +20,11 @@ final class KernelLimitsTest {
     void warningNamesLimitAndSysctlCommand() {
         assertEquals(
                 List.of(
-                        "100 nodes have 9900 neighbours, and the kernel keeps 1024: sysctl -w"
+                        "100 nodes need 9900 neighbor table entries, but" + " the kernel limit is 1024. Run: sysctl -w"
                                 + " net.ipv4.neigh.default.gc_thresh3=19800",
-                        "100 nodes run 200 processes of wireguard-go while keys rotate, and the kernel lets a user have"
-                                + " 128: sysctl -w fs.inotify.max_user_instances=432"),
+                        "100 nodes run 200 wireguard-go processes during key"
+                                + " rotation, but the inotify instance limit is"
+                                + " 128. Run: sysctl -w fs.inotify.max_user_instances=432"),
                 KernelLimits.warningsFor(100, DEFAULT_LIMITS));
     }
 }

@@ -10,12 +10,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class PingStatsTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
-        all answered is nothing lost                      | 0 1 2        | 3 | 0 | 0
-        gaps are counted, and the longest is known        | 0 2 -1 5 6 7 | 8 | 3 | 2
-        a request that later ones overtook is lost        | 0 3 4        | 5 | 2 | 2
-        requests at the end that were given up are lost   | 0 1 -2 -3 -4 | 5 | 3 | 3
-        an answer that came twice or late counts once     | 0 2 1 1      | 3 | 0 | 0
-        other lines count for nothing                     | killed       | 0 | 0 | 0
+        no loss when every ping gets a reply        | 0 1 2        | 3 | 0 | 0
+        counts gaps and finds the longest           | 0 2 -1 5 6 7 | 8 | 3 | 2
+        skipped sequence numbers count as lost      | 0 3 4        | 5 | 2 | 2
+        trailing timeouts count as lost             | 0 1 -2 -3 -4 | 5 | 3 | 3
+        duplicate and late replies count once       | 0 2 1 1      | 3 | 0 | 0
+        ignores unrelated lines                     | killed       | 0 | 0 | 0
         """)
     void parsesFpingOutput(String description, String sequenceNumbers, int sent, int lost, int longestGap) {
         String output = Stream.of(sequenceNumbers.split(" ", -1))

@@ -47,12 +47,14 @@ final class NamespaceNetworkTest {
             assertEquals(Set.of(UNASSIGNED), one.unreachable(List.of(TWO, UNASSIGNED)));
             assertEquals(Set.of(), two.unreachable(List.of(ONE)));
             assertEquals(List.of(ONE), addressesOf(one, "eth0"));
-            assertEquals(hostAddresses, Shell.runChecked("ip", "addr").out(), "the machine itself has nothing new");
+            assertEquals(
+                    hostAddresses, Shell.runChecked("ip", "addr").out(), "the real host's addresses must not change");
 
             sleeper = one.spawnPiped(List.of("sleep", "1000"));
             removedHost = one;
         }
-        assertThrows(LabException.class, () -> removedHost.run("true"), "nothing starts after the removal");
+        assertThrows(
+                LabException.class, () -> removedHost.run("true"), "commands must fail after the network is closed");
         assertFalse(sleeper.isAlive());
         assertFalse(Files.exists(directory));
         assertTrue(NetworkNamespaces.list().stream().noneMatch(name -> name.startsWith(id)));
@@ -73,7 +75,9 @@ final class NamespaceNetworkTest {
 
             one.runChecked("touch", "/run/wireguard/wgf0.sock");
 
-            assertTrue(one.run("ls", "/run/wireguard").out().contains("wgf0.sock"), "also for the next program");
+            assertTrue(
+                    one.run("ls", "/run/wireguard").out().contains("wgf0.sock"),
+                    "the socket must be visible to later processes");
             assertTrue(Files.exists(one.socketDirectory().resolve("wgf0.sock")));
             assertEquals("", two.run("ls", "/run/wireguard").out());
         }
@@ -111,7 +115,9 @@ final class NamespaceNetworkTest {
         Shell.runChecked("ip", "netns", "add", labId.namespace("p1"));
 
         NamespaceNetwork.removeAbandoned();
-        assertTrue(NetworkNamespaces.list().contains(labId.namespace("p1")), "its maker lives");
+        assertTrue(
+                NetworkNamespaces.list().contains(labId.namespace("p1")),
+                "the namespace must remain while its owner is running");
 
         owner.destroyForcibly().waitFor();
         assertTrue(NamespaceNetwork.removeAbandoned() >= 1);

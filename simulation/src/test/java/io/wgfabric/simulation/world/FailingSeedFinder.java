@@ -20,7 +20,7 @@ public final class FailingSeedFinder implements Function<long[], String> {
             SimulationResult result = Simulator.run(SimulationScenario.of(seed, range[2] == 1));
             Throwable violation = result.violation();
             if (violation != null) {
-                return seed + " is the first seed that shows it: " + violation.getMessage();
+                return seed + " is the first failing seed: " + violation.getMessage();
             }
         }
         return "";

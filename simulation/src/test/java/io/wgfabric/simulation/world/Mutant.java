@@ -44,7 +44,8 @@ record Mutant(String name, String file, String snippet, String replacement, bool
         String original = Files.readString(source);
         int index = original.indexOf(snippet);
         if (index < 0 || original.indexOf(snippet, index + 1) >= 0) {
-            throw new IllegalStateException(name + ": " + file + " does not have this text exactly once: " + snippet);
+            throw new IllegalStateException(
+                    "mutant '" + name + "': snippet must occur exactly once in " + file + ": " + snippet);
         }
         Path mutatedSource = outputDirectory.resolve(String.valueOf(source.getFileName()));
         Files.writeString(mutatedSource, original.replace(snippet, replacement), StandardCharsets.UTF_8);
@@ -58,7 +59,7 @@ record Mutant(String name, String file, String snippet, String replacement, bool
                 outputDirectory.toString(),
                 mutatedSource.toString());
         if (compiler.run(null, null, null, arguments.toArray(String[]::new)) != 0) {
-            throw new IllegalStateException(name + ": the broken class does not compile");
+            throw new IllegalStateException("mutant '" + name + "' does not compile");
         }
         Class<?> detectorClass = new MutantClassLoader(outputDirectory).loadClass(detector.getName());
         @SuppressWarnings("unchecked") // the same detector class, from another class loader

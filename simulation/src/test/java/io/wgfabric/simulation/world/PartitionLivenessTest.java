@@ -60,7 +60,7 @@ class PartitionLivenessTest {
             }
             checked += checkPattern(seed, blocked) ? 1 : 0;
         }
-        assertTrue(checked > ONE_WAY_PATTERNS / 4, "only " + checked + " patterns left a connected majority");
+        assertTrue(checked > ONE_WAY_PATTERNS / 4, "only " + checked + " partition patterns left a connected majority");
     }
 
     @Test
@@ -99,7 +99,8 @@ class PartitionLivenessTest {
             new LivenessChecker(cluster, connected, random).check(true);
         } catch (InvariantViolationException violation) {
             throw new AssertionError(
-                    "pattern " + seed + " of " + blocked.length + ": " + violation.getMessage(), violation);
+                    "partition pattern " + seed + " with " + blocked.length + " members: " + violation.getMessage(),
+                    violation);
         }
         return true;
     }

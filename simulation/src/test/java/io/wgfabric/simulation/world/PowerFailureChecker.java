@@ -101,9 +101,9 @@ public final class PowerFailureChecker implements Function<long[], String> {
         Files.copy(directory.resolve("device"), copy, StandardCopyOption.REPLACE_EXISTING);
         try (LoopMount recovered = LoopMount.of(copy, directory.resolve("left"));
                 WriteAheadLog wal = recovered.open()) {
-            return isPresent.test(wal) ? "" : description + " is not on the disk";
+            return isPresent.test(wal) ? "" : description + " was lost in the power failure";
         } catch (IOException e) {
-            return description + " is not on the disk: " + e.getMessage();
+            return description + " cannot be recovered after the power failure: " + e.getMessage();
         }
     }
 

@@ -18,7 +18,7 @@ class PowerFailureTest {
 
     @BeforeAll
     static void requireLoopMounts() {
-        assertTrue(PowerFailureChecker.isSupported(), "needs root, mkfs.ext4 and a loop device");
+        assertTrue(PowerFailureChecker.isSupported(), "test requires root, mkfs.ext4 and a loop device");
     }
 
     @Test
@@ -29,14 +29,14 @@ class PowerFailureTest {
     /** The simulator cannot kill these mutants, because it replaces the mutated disk implementation. */
     @ParameterizedTest
     @CsvSource({
-        "the real disk never forces file contents, channel.force(metadata);",
-        "the real disk never forces directory changes, channel.force(true);"
+        "file contents are never fsynced, channel.force(metadata);",
+        "directory changes are never fsynced, channel.force(true);"
     })
     void powerFailureKillsMissingFsyncMutant(String name, String snippet, @TempDir Path directory) throws Exception {
-        String file = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/wal/DirectoryDisk.java";
+        String file = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/wal/FileSystemDisk.java";
         String failure = new Mutant(name, file, snippet, "", false, 0)
                 .run(Path.of("..").toAbsolutePath().normalize(), directory, PowerFailureChecker.class);
         System.getLogger(PowerFailureTest.class.getName()).log(System.Logger.Level.INFO, "{0}: {1}", name, failure);
-        assertFalse(failure.isEmpty(), name + " was not caught");
+        assertFalse(failure.isEmpty(), "mutant '" + name + "' survived");
     }
 }

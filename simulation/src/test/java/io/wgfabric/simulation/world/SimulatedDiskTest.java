@@ -42,7 +42,7 @@ class SimulatedDiskTest {
             }
         }
         for (String pages : List.of("000", "001", "010", "011", "100", "101", "110", "111")) {
-            assertTrue(patterns.contains(pages), "pages " + pages + " in " + patterns);
+            assertTrue(patterns.contains(pages), "page pattern " + pages + " not found in " + patterns);
         }
     }
 

@@ -28,11 +28,11 @@ class SimulatorTest {
             }
             stats = stats.plus(result);
         }
-        assertTrue(stats.commands() > 30 * SEEDS, "the worlds must not be idle: " + stats);
-        assertTrue(stats.crashes() > 3 * SEEDS, "processes must end: " + stats);
-        assertTrue(stats.elections() > 3 * SEEDS, "leaders must change: " + stats);
-        assertTrue(stats.membershipChanges() > SEEDS, "the voters must change: " + stats);
-        assertTrue(stats.reads() > SEEDS, "there must be reads: " + stats);
+        assertTrue(stats.commands() > 30 * SEEDS, "too few committed entries: " + stats);
+        assertTrue(stats.crashes() > 3 * SEEDS, "too few crashes: " + stats);
+        assertTrue(stats.elections() > 3 * SEEDS, "too few elections: " + stats);
+        assertTrue(stats.membershipChanges() > SEEDS, "too few membership changes: " + stats);
+        assertTrue(stats.reads() > SEEDS, "too few reads: " + stats);
     }
 
     @Test
@@ -54,7 +54,7 @@ class SimulatorTest {
         for (int from = 0; from < scenario.actions().size(); from += 50) {
             List<SimulationAction> actions = scenario.actions()
                     .subList(from, Math.min(from + 120, scenario.actions().size()));
-            assertNull(Simulator.run(scenario.withActions(actions)).violation(), "from " + from);
+            assertNull(Simulator.run(scenario.withActions(actions)).violation(), "actions from index " + from);
         }
     }
 
