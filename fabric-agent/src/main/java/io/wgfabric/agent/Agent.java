@@ -21,7 +21,7 @@ import io.wgfabric.api.InterfaceSlot;
 import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
-import io.wgfabric.core.manager.FailoverPlanner;
+import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
@@ -268,7 +268,7 @@ public final class Agent implements AutoCloseable {
                 Netmap.Member self = receiver.self();
                 scheduler.await(
                         self != null && self.isGateway()
-                                ? ReconcileScheduler.min(delay, FailoverPlanner.HEARTBEAT_INTERVAL)
+                                ? ReconcileScheduler.min(delay, PresenceTracker.FAILOVER_HEARTBEAT_INTERVAL)
                                 : delay);
             }
         } catch (InterruptedException e) {

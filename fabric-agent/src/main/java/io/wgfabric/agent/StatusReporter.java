@@ -13,7 +13,6 @@ import io.wgfabric.api.Revision;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.StateVersion;
 import io.wgfabric.core.codec.RecordCodec;
-import io.wgfabric.core.manager.FailoverPlanner;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.presence.PresenceTracker;
@@ -310,7 +309,7 @@ final class StatusReporter {
             LOGGER.log(Level.WARNING, "Heartbeat failed unexpectedly", e);
         }
         if (duty != null) {
-            scheduleHeartbeat(FailoverPlanner.HEARTBEAT_INTERVAL);
+            scheduleHeartbeat(PresenceTracker.FAILOVER_HEARTBEAT_INTERVAL);
         }
     }
 

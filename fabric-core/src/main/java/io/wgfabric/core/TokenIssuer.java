@@ -15,12 +15,18 @@ import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.CreateToken;
 import io.wgfabric.core.wire.CreateTokenRequest;
 import java.util.List;
+import java.time.Duration;
+import java.util.TreeSet;
+import io.wgfabric.api.Role;
+import io.wgfabric.api.Rejection;
+import org.jspecify.annotations.Nullable;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Issues join tokens to operators and applications. Thread-safe. */
 public final class TokenIssuer {
+    private static final long MAX_SECONDS = Duration.ofDays(10_000).toSeconds();
 
     /**
      * A newly issued join token.
@@ -49,7 +55,7 @@ public final class TokenIssuer {
         TokenId id = DerivedIds.token(keyring.cluster(), actor.id(), request);
         CreateToken command;
         try {
-            command = spec.toCommand(id);
+            command = toCommand(id, spec);
         } catch (RejectedException e) {
             return CompletableFuture.failedStage(e);
         }
@@ -81,5 +87,43 @@ public final class TokenIssuer {
                         keyring.pin(),
                         managers,
                         view.cluster().map(Cluster::pools).orElse(List.of())));
+    }
+
+    /** @throws RejectedException if a field is invalid; the message names it */
+    private static CreateToken toCommand(TokenId id, CreateTokenRequest spec) {
+        List<String> tags = Objects.requireNonNullElse(spec.tags(), List.of());
+        if (tags.stream().anyMatch(Objects::isNull)) {
+            throw invalid("field 'tags': each tag must be a string");
+        }
+        return new CreateToken(
+                id,
+                parseRole(spec.role()),
+                spec.notBefore(),
+                spec.ttlSeconds() == null ? Duration.ofHours(1) : positiveDuration("ttlSeconds", spec.ttlSeconds()),
+                Objects.requireNonNullElse(spec.uses(), 1),
+                new TreeSet<>(tags),
+                spec.address(),
+                Boolean.TRUE.equals(spec.ephemeral()),
+                spec.needsApproval(),
+                spec.graceSeconds() == null ? null : positiveDuration("graceSeconds", spec.graceSeconds()));
+    }
+
+    private static Role parseRole(@Nullable String role) {
+        try {
+            return Role.parse(Objects.toString(role, ""));
+        } catch (IllegalArgumentException e) {
+            throw invalid("field 'role': " + e.getMessage());
+        }
+    }
+
+    private static Duration positiveDuration(String field, long seconds) {
+        if (seconds < 1 || seconds > MAX_SECONDS) {
+            throw invalid("field '" + field + "' must be between 1 and " + MAX_SECONDS + " seconds");
+        }
+        return Duration.ofSeconds(seconds);
+    }
+
+    private static RejectedException invalid(String message) {
+        return new RejectedException(new Rejection(Rejection.Reason.INVALID, message));
     }
 }

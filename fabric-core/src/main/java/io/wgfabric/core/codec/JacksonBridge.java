@@ -17,7 +17,7 @@ final class JacksonBridge {
 
     static boolean isFabricType(Class<?> type) {
         String name = type.getPackageName();
-        boolean inFabricPackage = name.equals(Fabric.class.getPackageName()) || name.startsWith("io.wgfabric.core");
+        boolean inFabricPackage = name.startsWith(Fabric.class.getPackageName()) || name.startsWith("io.wgfabric.core");
         return inFabricPackage && !type.isArray() && !Throwable.class.isAssignableFrom(type);
     }
 

@@ -25,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  * since a move breaks the router's NAT connections. An instance evaluates a single view.
  */
 public final class FailoverPlanner {
-    /** The heartbeat interval of a node that has a standby. */
-    public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
-
     /**
      * How long a monitored node may be silent before it is considered failed. This exceeds the time it needs to switch
      * away from a dead manager.
@@ -188,7 +185,7 @@ public final class FailoverPlanner {
     private boolean isStable(Node router) {
         return router.isDevice()
                 || presence.last(router.id())
-                        .filter(last -> presence.silence(router.id()).compareTo(HEARTBEAT_INTERVAL.multipliedBy(2)) < 0
+                        .filter(last -> presence.silence(router.id()).compareTo(PresenceTracker.FAILOVER_HEARTBEAT_INTERVAL.multipliedBy(2)) < 0
                                 && !last.since().plus(SILENT_AFTER).isAfter(last.at()))
                         .isPresent();
     }

@@ -34,6 +34,9 @@ public final class PresenceTracker {
      * connection timeout.
      */
     public static final Duration IDLE_HEARTBEAT_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(5);
+
+    /** The heartbeat interval of a node that has a standby. */
+    public static final Duration FAILOVER_HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
     /** The time without a heartbeat after which a node is suspect. */
     public static final Duration SUSPECT_AFTER = Duration.ofSeconds(11);
     /**

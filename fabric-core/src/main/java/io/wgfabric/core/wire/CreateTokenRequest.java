@@ -7,7 +7,6 @@ import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Role;
 import io.wgfabric.api.TokenId;
-import io.wgfabric.core.state.InternalCommand;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -37,8 +36,6 @@ public record CreateTokenRequest(
         @Nullable Instant notBefore,
         @Nullable Boolean needsApproval,
         @Nullable Long graceSeconds) {
-
-    private static final long MAX_SECONDS = Duration.ofDays(10_000).toSeconds();
 
     /** Returns a request for a token that is valid immediately for the given number of joins, or 0 for unlimited. */
     public static CreateTokenRequest of(Role role, Duration ttl, int uses) {
@@ -146,46 +143,5 @@ public record CreateTokenRequest(
                     needsApproval,
                     graceSeconds);
         }
-    }
-
-    /**
-     * Returns the command that creates the token.
-     *
-     * @throws RejectedException if a field is invalid; the message names it
-     */
-    public InternalCommand.CreateToken toCommand(TokenId id) {
-        if (tags != null && tags.stream().anyMatch(Objects::isNull)) {
-            throw invalid("field 'tags': each tag must be a string");
-        }
-        return new InternalCommand.CreateToken(
-                id,
-                parsedRole(),
-                notBefore,
-                ttlSeconds == null ? Duration.ofHours(1) : positiveDuration("ttlSeconds", ttlSeconds),
-                uses == null ? 1 : uses,
-                new TreeSet<>(tags == null ? List.of() : tags),
-                address,
-                Boolean.TRUE.equals(ephemeral),
-                needsApproval,
-                graceSeconds == null ? null : positiveDuration("graceSeconds", graceSeconds));
-    }
-
-    private Role parsedRole() {
-        try {
-            return Role.parse(Objects.toString(role, ""));
-        } catch (IllegalArgumentException e) {
-            throw invalid("field 'role': " + e.getMessage());
-        }
-    }
-
-    private static Duration positiveDuration(String field, long seconds) {
-        if (seconds < 1 || seconds > MAX_SECONDS) {
-            throw invalid("field '" + field + "' must be between 1 and " + MAX_SECONDS + " seconds");
-        }
-        return Duration.ofSeconds(seconds);
-    }
-
-    private static RejectedException invalid(String message) {
-        return new RejectedException(new Rejection(Rejection.Reason.INVALID, message));
     }
 }

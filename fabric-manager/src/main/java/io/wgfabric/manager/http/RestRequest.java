@@ -25,6 +25,9 @@ public record RestRequest(
         X509Certificate @Nullable [] certificates,
         Connection connection) {
 
+    /** Maximum size of the request headers in the standalone server, in bytes. */
+    public static final int MAX_HEADER_BYTES = 8 << 10;
+
     /** Callbacks through which the handler informs a server that enforces connection limits. */
     public interface Connection {
         /** A connection that ignores all callbacks. */

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.rest;
 
+import io.wgfabric.manager.http.RestRequest;
 import static io.wgfabric.core.wire.ProblemType.HEADERS_TOO_LARGE;
 import static io.wgfabric.core.wire.ProblemType.INTERNAL;
 import static io.wgfabric.core.wire.ProblemType.METHOD_NOT_ALLOWED;
@@ -49,6 +50,9 @@ public record Problem(
         String detail,
         @Nullable Long epoch,
         @Nullable Revision revision) {
+    /** Value of the {@code Retry-After} header, in seconds. */
+    static final String RETRY_AFTER = "1";
+
     /** The media type of problem responses. */
     public static final String MEDIA_TYPE = "application/problem+json";
 
@@ -77,7 +81,7 @@ public record Problem(
                 of(
                         431,
                         HEADERS_TOO_LARGE,
-                        "request headers must not exceed " + RestService.MAX_HEADER_BYTES + " bytes");
+                        "request headers must not exceed " + RestRequest.MAX_HEADER_BYTES + " bytes");
             case 503 -> of(503, UNAVAILABLE, "manager is temporarily unavailable; retry or try another manager");
             default -> status < 500 ? of(400, Reason.INVALID, "request is malformed or incomplete") : internalError();
         };
@@ -202,7 +206,7 @@ public record Problem(
     private Map<String, String> headers() {
         return switch (status) {
             case 401 -> Map.of("WWW-Authenticate", "Bearer");
-            case 429, 503 -> Map.of("Retry-After", RestService.RETRY_AFTER);
+            case 429, 503 -> Map.of("Retry-After", RETRY_AFTER);
             default -> Map.of();
         };
     }

@@ -29,15 +29,9 @@ import org.jspecify.annotations.Nullable;
  * response. Thread-safe.
  */
 public final class RestService implements RequestHandler, AutoCloseable {
-    /** Maximum size of the request headers in the standalone server, in bytes. */
-    public static final int MAX_HEADER_BYTES = 8 << 10;
-
     /** Maximum number of watch streams: half of the maximum heap, at 32 KiB per agent connection. */
     public static final int MAX_STREAMS =
             (int) Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 2 / (32 << 10));
-
-    /** Value of the {@code Retry-After} header, in seconds. */
-    static final String RETRY_AFTER = "1";
 
     /**
      * Paths exempt from the initial per-address rate limit, so that other clients at the same address cannot block

@@ -1,5 +1,6 @@
 package io.wgfabric.javalin.http;
 
+import io.wgfabric.manager.http.RestRequest;
 import io.javalin.Javalin;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
@@ -82,7 +83,7 @@ public final class RestServer implements AutoCloseable {
             config.jetty.modifyHttpConfiguration(http -> {
                 http.setSendServerVersion(false);
                 http.setSendDateHeader(false);
-                http.setRequestHeaderSize(RestService.MAX_HEADER_BYTES);
+                http.setRequestHeaderSize(RestRequest.MAX_HEADER_BYTES);
             });
             config.jetty.modifyServer(server -> {
                 server.setErrorHandler(new ProblemErrorHandler(service));

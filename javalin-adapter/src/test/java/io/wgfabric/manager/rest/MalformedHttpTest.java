@@ -1,5 +1,6 @@
 package io.wgfabric.manager.rest;
 
+import io.wgfabric.manager.http.RestRequest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -82,7 +83,7 @@ class MalformedHttpTest {
 
     @Test
     void rejectsOversizedPathAndHeaders() throws Exception {
-        String oversized = "x".repeat(RestService.MAX_HEADER_BYTES + 1);
+        String oversized = "x".repeat(RestRequest.MAX_HEADER_BYTES + 1);
         try (SSLSocket path = connect();
                 SSLSocket header = connect()) {
             write(path, "GET /" + oversized + " HTTP/1.1\r\nHost: a\r\n\r\n");

@@ -37,7 +37,7 @@ class RateLimitTest {
             TestResponse response = anonymous.send("GET", "/v1/nodes");
 
             assertEquals("rate-limited", response.slug(), response.body());
-            assertEquals(RestService.RETRY_AFTER, response.retryAfter());
+            assertEquals(Problem.RETRY_AFTER, response.retryAfter());
             assertEquals(200, manager.operatorClient().send("GET", "/v1/nodes").status());
             assertTrue(manager.operatorClient()
                     .send("GET", "/metrics")

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.simulation.world;
-
-import org.jspecify.annotations.NullMarked;
