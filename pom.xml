@@ -642,7 +642,6 @@
                   <include>io.wgfabric.core.Tenant*</include>
                   <include>io.wgfabric.core.TokenIssuer*</include>
                   <include>io.wgfabric.core.AuditVerifier*</include>
-                  <include>io.wgfabric.core.wire.CreateTokenRequest*</include>
                   <include>io.wgfabric.core.codec.Jackson2Module*</include>
                   <include>io.wgfabric.core.codec.Jackson3Module*</include>
                 </includes>

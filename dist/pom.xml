@@ -97,7 +97,7 @@
               <arguments>
                 <argument>-classpath</argument>
                 <classpath/>
-                <argument>io.wgfabric.javalin.cli.FabricMain</argument>
+                <argument>io.wgfabric.cli.FabricMain</argument>
                 <argument>completion</argument>
                 <argument>bash</argument>
               </arguments>

@@ -1,6 +1,6 @@
 package android.net;
 
-import io.wgfabric.api.Address;
+import io.wgfabric.api.net.Address;
 import java.net.InetAddress;
 
 /** Stub of the Android class that the WireGuard app's configuration parser uses to parse IP addresses. */

@@ -1,15 +1,15 @@
 package io.wgfabric.examples;
 
-import io.wgfabric.api.Actor;
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.NodeName;
+import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.RejectedException;
-import io.wgfabric.api.RequestId;
 import io.wgfabric.api.UnavailableException;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.TokenIssuer;
-import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.manager.EmbeddedManager;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.wgfabric.examples;
 
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,7 +1,10 @@
 package io.wgfabric.agent;
 
+import io.wgfabric.agent.metrics.NodeMetrics;
+import io.wgfabric.agent.metrics.PeerStats;
+import io.wgfabric.agent.metrics.TrafficCounter;
 import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.core.wire.BuildVersion;
 import java.io.IOException;
 import java.util.function.Supplier;

@@ -1,11 +1,12 @@
 package io.wgfabric.agent;
 
+import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
-import io.wgfabric.agent.wireguard.NetworkConfigException;
 import io.wgfabric.agent.wireguard.RouteConfig;
-import io.wgfabric.agent.wireguard.WireGuardBackends;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.io.IOException;

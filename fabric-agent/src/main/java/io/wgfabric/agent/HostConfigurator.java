@@ -1,15 +1,16 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.FirewallExceptions;
-import io.wgfabric.agent.wireguard.ForwardingConfigurator;
-import io.wgfabric.agent.wireguard.LeakGuard;
-import io.wgfabric.agent.wireguard.NftablesFirewall;
-import io.wgfabric.agent.wireguard.PacketFilter;
+import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.dns.DnsConfigurator;
+import io.wgfabric.agent.firewall.FirewallExceptions;
+import io.wgfabric.agent.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.firewall.LeakGuard;
+import io.wgfabric.agent.firewall.NftablesFirewall;
+import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.agent.wireguard.RouteConfig;
-import io.wgfabric.agent.wireguard.WireGuardBackends;
-import io.wgfabric.api.AccessRule;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.core.netmap.Netmap;
 import java.io.IOException;
 import java.lang.System.Logger;

@@ -1,8 +1,8 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.ForwardingConfigurator;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Prefix;
+import io.wgfabric.agent.firewall.ForwardingConfigurator;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Prefix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

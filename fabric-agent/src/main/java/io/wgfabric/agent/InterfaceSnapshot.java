@@ -2,10 +2,10 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.InterfaceSlot;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.core.netmap.Netmap;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,15 +1,21 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.NetworkConfigException;
-import io.wgfabric.agent.wireguard.WireGuardBackends;
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ManagerServices;
-import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.NodeName;
+import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.system.LogBackoff;
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.system.UdpPorts;
+import io.wgfabric.agent.underlay.HostNetworks;
+import io.wgfabric.agent.underlay.UnderlayAddresses;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.NodeAdmission;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
@@ -102,7 +108,7 @@ public final class JoinClient {
         return join(store, options, HostNetworks.attached(), onWait);
     }
 
-    static JoinResponse join(
+    public static JoinResponse join(
             NodeStore store,
             JoinOptions options,
             List<HostNetworks.AttachedAddress> attached,

@@ -1,16 +1,18 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.wireguard.FirewallExceptions;
-import io.wgfabric.agent.wireguard.ForwardingConfigurator;
-import io.wgfabric.agent.wireguard.LeakGuard;
-import io.wgfabric.agent.wireguard.NetworkConfigException;
-import io.wgfabric.agent.wireguard.NftablesFirewall;
-import io.wgfabric.agent.wireguard.PacketFilter;
+import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.dns.DnsConfigurator;
+import io.wgfabric.agent.firewall.FirewallExceptions;
+import io.wgfabric.agent.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.firewall.LeakGuard;
+import io.wgfabric.agent.firewall.NftablesFirewall;
+import io.wgfabric.agent.firewall.PacketFilter;
+import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
-import io.wgfabric.agent.wireguard.WireGuardBackends;
-import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.wire.ProblemType;
 import java.io.IOException;
 import java.util.List;

@@ -1,22 +1,23 @@
 package io.wgfabric.agent;
 
+import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.firewall.FirewallConflicts;
 import io.wgfabric.agent.paths.PingProber;
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.underlay.HostNetworks;
 import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.agent.wireguard.FirewallConflicts;
-import io.wgfabric.agent.wireguard.NetworkConfigException;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
-import io.wgfabric.agent.wireguard.WireGuardBackends;
-import io.wgfabric.api.Address;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.InterfaceSlot;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -196,7 +197,8 @@ public record LocalStatus(
                         .toList();
     }
 
-    static List<String> warnings(Netmap netmap, String interfaceName, List<HostNetworks.AttachedAddress> addresses) {
+    public static List<String> warnings(
+            Netmap netmap, String interfaceName, List<HostNetworks.AttachedAddress> addresses) {
         return HostNetworks.overlaps(netmap.pools(), addresses, WireGuardBackends.allInterfaces(interfaceName)).stream()
                 .map(HostNetworks.PoolOverlap::text)
                 .toList();

@@ -1,7 +1,9 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.WatchClient;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapGapException;

@@ -1,6 +1,8 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.api.Role;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.HttpClientPool;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.ReloadableKeyManager;

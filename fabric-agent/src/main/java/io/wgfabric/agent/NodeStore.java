@@ -1,15 +1,16 @@
 package io.wgfabric.agent;
 
+import io.wgfabric.agent.system.AtomicFiles;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeKeys;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.Certificates;

@@ -1,11 +1,14 @@
 package io.wgfabric.agent;
 
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.client.WatchClient;
 import io.wgfabric.agent.wireguard.PresharedKey;
-import io.wgfabric.api.InterfaceSlot;
-import io.wgfabric.api.KeyRotation;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.presence.PresenceTracker;

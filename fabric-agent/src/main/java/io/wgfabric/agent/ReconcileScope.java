@@ -2,8 +2,8 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.wireguard.InterfaceCounters;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.time.Duration;

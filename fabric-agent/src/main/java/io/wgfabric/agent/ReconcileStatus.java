@@ -1,8 +1,9 @@
 package io.wgfabric.agent;
 
+import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Instant;
 import java.util.List;

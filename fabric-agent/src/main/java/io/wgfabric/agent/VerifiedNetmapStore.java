@@ -1,8 +1,8 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;

@@ -2,9 +2,9 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.PrivateKey;
-import io.wgfabric.api.InterfaceSlot;
-import io.wgfabric.api.NodeKeys;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.netmap.Netmap;
 import java.security.SecureRandom;
 import java.util.Objects;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Revision;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.wgfabric.agent;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.PairReport;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.PairReport;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

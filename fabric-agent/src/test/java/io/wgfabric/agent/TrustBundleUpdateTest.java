@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
@@ -160,7 +160,7 @@ class TrustBundleUpdateTest {
     void netmapCannotRetireCaOfItsSigner() {
         CryptoException thrown = assertThrows(
                 CryptoException.class, () -> netmapStore(store).accept(netmap(1, oldCa, initial, retired)));
-        assertTrue(String.valueOf(thrown.getMessage()).contains("authorit"), thrown.getMessage());
+        assertTrue(String.valueOf(thrown.getMessage()).contains("CA"), thrown.getMessage());
         assertThrows(CryptoException.class, () -> {
             store.saveTrustBundle(published);
             netmapStore(store).accept(netmap(1, oldCa, initial, retired));

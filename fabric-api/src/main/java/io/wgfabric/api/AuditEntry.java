@@ -1,5 +1,9 @@
 package io.wgfabric.api;
 
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.security.Actor;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

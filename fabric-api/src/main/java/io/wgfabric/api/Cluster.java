@@ -1,5 +1,15 @@
 package io.wgfabric.api;
 
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.PolicyVersion;
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.security.PresharedKeyState;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -11,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param epoch incremented by every recovery or restore, so that nodes reject messages from managers of an earlier
  *     epoch
  * @param level the feature level, whose commands all managers support; never decreases
- * @param pools the prefixes from which overlay addresses are allocated, at most {@link Limits#MAX_POOLS}
+ * @param pools the prefixes from which overlay addresses are allocated, at most {@code Limits.MAX_POOLS}
  * @param caCertificate the DER-encoded CA certificate; during a CA rotation, that of the old CA
  * @param mesh the mesh settings; null for {@link MeshSettings#DEFAULT}
  * @param preshared the PSK state; null for {@link PresharedKeyState#INITIAL}
@@ -77,7 +87,7 @@ public record Cluster(
     }
 
     /**
-     * Returns up to {@link Limits#MAX_POLICY_VERSIONS} recent access policy versions, the active one last, or an empty
+     * Returns up to {@code Limits.MAX_POLICY_VERSIONS} recent access policy versions, the active one last, or an empty
      * list if none was ever set.
      */
     public List<PolicyVersion> policyVersions() {

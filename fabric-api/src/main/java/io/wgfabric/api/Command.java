@@ -1,5 +1,19 @@
 package io.wgfabric.api;
 
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.Selector;
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.SigningKeyType;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -37,7 +51,7 @@ public sealed interface Command {
     /**
      * Permanently removes a node, at its own or an operator's request. Rejected for the last active manager.
      *
-     * @param reason at most {@link Limits#MAX_REASON_LENGTH} characters
+     * @param reason at most {@code Limits.MAX_REASON_LENGTH} characters
      */
     record RemoveNode(NodeId node, String reason) implements Command {
         public RemoveNode {
@@ -50,8 +64,8 @@ public sealed interface Command {
      * Quarantines a node, which removes it from every other node's WireGuard configuration. Replaces an existing
      * quarantine that has an expiry. Rejected for a pending node and for the last active manager.
      *
-     * @param reason at most {@link Limits#MAX_REASON_LENGTH} characters
-     * @param period how long the quarantine lasts, from 1 second to {@link Limits#MAX_QUARANTINE_DURATION}, counted
+     * @param reason at most {@code Limits.MAX_REASON_LENGTH} characters
+     * @param period how long the quarantine lasts, from 1 second to {@code Limits.MAX_QUARANTINE_DURATION}, counted
      *     from {@link FabricView#time}; null for no expiry
      */
     record QuarantineNode(
@@ -79,7 +93,7 @@ public sealed interface Command {
     }
 
     /**
-     * Starts a rotation of a node's WireGuard keys; see {@link KeyRotation}. Rejected for a device, an inactive node
+     * Starts a rotation of a node's WireGuard keys; see {@code KeyRotation}. Rejected for a device, an inactive node
      * and a node that is already rotating.
      */
     record RotateNodeKey(NodeId node) implements Command {
@@ -229,7 +243,7 @@ public sealed interface Command {
     /**
      * Replaces the tags of a node.
      *
-     * @param tags the complete new set: at most {@link Limits#MAX_TAGS} tags, each 1 to {@link Limits#MAX_TAG_LENGTH}
+     * @param tags the complete new set: at most {@code Limits.MAX_TAGS} tags, each 1 to {@code Limits.MAX_TAG_LENGTH}
      *     printable ASCII characters without spaces
      */
     record TagNode(NodeId node, SortedSet<String> tags) implements Command {

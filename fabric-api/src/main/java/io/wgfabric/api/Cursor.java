@@ -4,7 +4,7 @@ package io.wgfabric.api;
  * A position in the audit log, from which {@link Fabric#changesAfter} resumes. A cursor is valid on every manager and
  * across restarts, so an application can store its text form together with its own progress. Immutable.
  *
- * @param epoch the cluster epoch, at least 1; see {@link StateVersion}
+ * @param epoch the cluster epoch, at least 1; see {@code StateVersion}
  * @param entry the number of the last audit entry that was read; 0 for none
  */
 public record Cursor(long epoch, long entry) {

@@ -1,5 +1,17 @@
 package io.wgfabric.api;
 
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.security.PresharedKeyState;
+import io.wgfabric.api.security.SigningKeyGenerations;
+import io.wgfabric.api.security.SigningKeyType;
 import java.time.Instant;
 import java.util.List;
 

@@ -1,5 +1,7 @@
 package io.wgfabric.api;
 
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.security.Actor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;

@@ -1,5 +1,22 @@
 package io.wgfabric.api;
 
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.AddressStatus;
+import io.wgfabric.api.net.PoolUsage;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.SealingKeyState;
+import io.wgfabric.api.security.SigningKeyGenerations;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.Token;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -62,13 +79,13 @@ public interface FabricView {
 
     /**
      * Returns whether the node is a removed manager, which can never be a manager again. Only the last
-     * {@link Limits#MAX_REMOVED_MANAGERS} are tracked.
+     * {@code Limits.MAX_REMOVED_MANAGERS} are tracked.
      */
     boolean isRemovedManager(NodeId id);
 
     /**
-     * Returns the tombstones of recently removed nodes, oldest first. At most {@link Limits#MAX_TOMBSTONES} are
-     * retained, each for {@link Limits#TOMBSTONE_RETENTION}.
+     * Returns the tombstones of recently removed nodes, oldest first. At most {@code Limits.MAX_TOMBSTONES} are
+     * retained, each for {@code Limits.TOMBSTONE_RETENTION}.
      */
     List<RemovedNode> removedNodes();
 
@@ -105,13 +122,13 @@ public interface FabricView {
     Collection<Operator> operators();
 
     /**
-     * Returns the last {@link Limits#MAX_AUDIT_ENTRIES} entries of the audit log, oldest first. This log covers
+     * Returns the last {@code Limits.MAX_AUDIT_ENTRIES} entries of the audit log, oldest first. This log covers
      * administrative commands and joins.
      */
     List<AuditEntry> audit();
 
     /**
-     * Returns the last {@link Limits#MAX_ROUTINE_AUDIT_ENTRIES} entries of the routine audit log, oldest first. This
+     * Returns the last {@code Limits.MAX_ROUTINE_AUDIT_ENTRIES} entries of the routine audit log, oldest first. This
      * log covers nodes' updates of themselves and automatic commands. It is a separate hash chain so that a frequently
      * changing node cannot evict administrative entries.
      */

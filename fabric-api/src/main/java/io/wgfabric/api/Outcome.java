@@ -1,5 +1,6 @@
 package io.wgfabric.api;
 
+import io.wgfabric.api.common.Revision;
 import java.util.List;
 
 /** The result of a command: accepted with events, or rejected with a reason. */

@@ -1,8 +1,8 @@
 package io.wgfabric.core;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Bytes;
-import io.wgfabric.core.state.AuditChain;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.core.state.model.AuditChain;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,10 +1,10 @@
 package io.wgfabric.core;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 

@@ -1,15 +1,15 @@
 package io.wgfabric.core;
 
-import io.wgfabric.api.Actor;
-import io.wgfabric.api.Authorizer;
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.Operator;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection;
-import io.wgfabric.api.RequestId;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Authorizer;
+import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.Sealer;

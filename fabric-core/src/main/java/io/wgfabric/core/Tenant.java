@@ -1,15 +1,15 @@
 package io.wgfabric.core;
 
-import io.wgfabric.api.Actor;
+import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.Node;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TenantHandler;
-import io.wgfabric.core.wire.CreateTokenRequest;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;

@@ -1,28 +1,28 @@
 package io.wgfabric.core;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.Cluster;
+import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.ManagerServices;
-import io.wgfabric.api.Node;
 import io.wgfabric.api.RejectedException;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Token;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.Rejection;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Token;
 import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.CreateToken;
-import io.wgfabric.core.wire.CreateTokenRequest;
-import java.util.List;
 import java.time.Duration;
-import java.util.TreeSet;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.Rejection;
-import org.jspecify.annotations.Nullable;
+import java.util.List;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /** Issues join tokens to operators and applications. Thread-safe. */
 public final class TokenIssuer {

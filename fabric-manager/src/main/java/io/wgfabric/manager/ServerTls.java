@@ -1,12 +1,12 @@
 package io.wgfabric.manager;
 
-import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.manager.rest.PermissiveClientTrustManager;
+import io.wgfabric.manager.rest.auth.PermissiveClientTrustManager;
 import java.net.Socket;
 import java.security.KeyPair;
 import java.security.Principal;

@@ -3,17 +3,17 @@ package io.wgfabric.simulation;
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.NetworkChange;
-import io.wgfabric.agent.wireguard.NetworkConfigException;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
-import io.wgfabric.agent.wireguard.WireGuardBackends;
-import io.wgfabric.api.Address;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Role;
-import io.wgfabric.javalin.cli.FabricMain;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.cli.FabricMain;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -36,8 +36,13 @@ import java.util.concurrent.TimeUnit;
  */
 final class AgentCdsTraining {
     /** Packages in the agent JAR whose classes are loaded only with a real WireGuard backend. */
-    private static final List<String> TUNNEL_PACKAGES =
-            List.of("io/wgfabric/agent/paths", "io/wgfabric/agent/wireguard");
+    private static final List<String> TUNNEL_PACKAGES = List.of(
+            "io/wgfabric/agent/backend",
+            "io/wgfabric/agent/firewall",
+            "io/wgfabric/agent/paths",
+            "io/wgfabric/agent/routing",
+            "io/wgfabric/agent/system",
+            "io/wgfabric/agent/wireguard");
 
     /** The environment variable that holds a join token with two uses. */
     static final String TOKEN_VARIABLE = "FABRIC_TOKEN";

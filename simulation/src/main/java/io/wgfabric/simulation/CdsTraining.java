@@ -1,15 +1,15 @@
 package io.wgfabric.simulation;
 
-import io.wgfabric.api.Prefix;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.cli.FabricCommand;
+import io.wgfabric.cli.FabricMain;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.javalin.cli.FabricCommand;
-import io.wgfabric.javalin.cli.FabricMain;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.manager.server.ServerEnvironment;
-import io.wgfabric.manager.server.ServerSettings;
+import io.wgfabric.manager.storage.ServerSettings;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -2,11 +2,15 @@ package io.wgfabric.simulation;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -44,6 +48,7 @@ final class ModuleBoundariesTest {
                         "io.wgfabric.agent..",
                         "io.wgfabric.manager..",
                         "io.wgfabric.javalin..",
+                        "io.wgfabric.cli..",
                         "io.wgfabric.simulation..",
                         "org.jgroups..",
                         "io.javalin..",
@@ -62,6 +67,7 @@ final class ModuleBoundariesTest {
                         "io.wgfabric.agent..",
                         "io.wgfabric.manager..",
                         "io.wgfabric.javalin..",
+                        "io.wgfabric.cli..",
                         "io.wgfabric.simulation..",
                         "io.javalin..")
                 .check(productionClasses);
@@ -78,6 +84,7 @@ final class ModuleBoundariesTest {
                         "io.wgfabric.jgroups..",
                         "io.wgfabric.manager..",
                         "io.wgfabric.javalin..",
+                        "io.wgfabric.cli..",
                         "io.wgfabric.simulation..",
                         "org.jgroups..",
                         "io.javalin..",
@@ -92,7 +99,12 @@ final class ModuleBoundariesTest {
                 .resideInAPackage("io.wgfabric.manager..")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("io.wgfabric.javalin..", "io.javalin..", "org.eclipse.jetty..", "picocli..")
+                .resideInAnyPackage(
+                        "io.wgfabric.javalin..",
+                        "io.wgfabric.cli..",
+                        "io.javalin..",
+                        "org.eclipse.jetty..",
+                        "picocli..")
                 .check(productionClasses);
     }
 
@@ -100,7 +112,7 @@ final class ModuleBoundariesTest {
     void serverDoesNotDependOnTestKit() {
         noClasses()
                 .that()
-                .resideInAPackage("io.wgfabric.javalin..")
+                .resideInAnyPackage("io.wgfabric.javalin..", "io.wgfabric.cli..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.wgfabric.simulation..")
@@ -118,6 +130,7 @@ final class ModuleBoundariesTest {
                         "io.wgfabric.simulation.lab..",
                         "io.wgfabric.manager..",
                         "io.wgfabric.javalin..",
+                        "io.wgfabric.cli..",
                         "io.wgfabric.agent..")
                 .check(productionClasses);
     }
@@ -134,20 +147,19 @@ final class ModuleBoundariesTest {
     }
 
     @Test
-    void modulesHaveNoDependencyCycles() {
+    void packagesHaveNoDependencyCycles() {
         SlicesRuleDefinition.slices()
-                .matching("io.wgfabric.(*)..")
+                .matching("io.wgfabric.(**)")
                 .should()
                 .beFreeOfCycles()
                 .check(productionClasses);
     }
 
     @Test
-    void testKitPackagesHaveNoDependencyCycles() {
-        SlicesRuleDefinition.slices()
-                .matching("io.wgfabric.simulation.(*)..")
-                .should()
-                .beFreeOfCycles()
-                .check(productionClasses);
+    void noPackageHasMoreThanThirtyClasses() {
+        Map<String, Long> sizes = productionClasses.stream()
+                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
+        sizes.forEach((name, size) -> assertTrue(size <= 30, name + " has " + size + " classes; split it by concern"));
     }
 }

@@ -1,7 +1,7 @@
 package io.wgfabric.agent.nat;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.net.Endpoint;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;

@@ -1,8 +1,8 @@
 package io.wgfabric.agent.nat;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

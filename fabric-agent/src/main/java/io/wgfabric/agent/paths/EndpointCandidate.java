@@ -1,9 +1,9 @@
 package io.wgfabric.agent.paths;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.InterfaceSlot;
-import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.net.InetAddress;
 import java.util.ArrayList;

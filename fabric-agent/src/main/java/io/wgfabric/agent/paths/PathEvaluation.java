@@ -12,10 +12,10 @@ import static io.wgfabric.agent.paths.PathSelector.isDirectlyReachable;
 
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.api.Address;
-import io.wgfabric.api.InterfaceSlot;
-import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.wgfabric.agent.paths;
 
 import io.wgfabric.agent.wireguard.ActualNetwork;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.time.Duration;

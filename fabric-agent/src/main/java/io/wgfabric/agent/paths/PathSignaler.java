@@ -1,6 +1,6 @@
 package io.wgfabric.agent.paths;
 
-import io.wgfabric.api.Address;
+import io.wgfabric.api.net.Address;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

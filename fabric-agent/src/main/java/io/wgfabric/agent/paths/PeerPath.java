@@ -1,6 +1,6 @@
 package io.wgfabric.agent.paths;
 
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
 import org.jspecify.annotations.Nullable;
 
 /** The path that this node's packets take to a peer: direct or relayed. */

@@ -1,6 +1,6 @@
 package io.wgfabric.agent.paths;
 
-import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.api.node.NodeEndpoints;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.wgfabric.agent.paths;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.core.netmap.Netmap;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package io.wgfabric.agent.paths;
 
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.nio.charset.StandardCharsets;

@@ -1,8 +1,8 @@
 package io.wgfabric.agent.wireguard;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Set;

@@ -1,6 +1,6 @@
 package io.wgfabric.agent.wireguard;
 
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.net.PublicKey;
 import java.util.Set;
 
 /** The observed state of this node's WireGuard interfaces: the main one and, during a key rotation, the spare. */

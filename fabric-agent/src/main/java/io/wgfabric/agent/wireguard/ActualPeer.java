@@ -1,7 +1,7 @@
 package io.wgfabric.agent.wireguard;
 
-import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.Prefix;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;

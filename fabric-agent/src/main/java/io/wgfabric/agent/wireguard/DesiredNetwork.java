@@ -1,8 +1,8 @@
 package io.wgfabric.agent.wireguard;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param addresses this node's overlay addresses, at most one per family, assigned to both interfaces
  * @param pools the prefixes routed to the main interface; those of a family without an address are skipped. A /0 goes
- *     into the exit node table, which {@link PolicyRoutingRules} activates
+ *     into the exit node table, which {@code PolicyRoutingRules} activates
  * @param mtu the MTU of both interfaces, 1280 to 65535 bytes; see {@link #DEFAULT_MTU}
  * @param main the key and port of the main interface (slot 0)
  * @param spare the key and port of the spare interface (slot 1), or null if it should not exist

@@ -1,6 +1,6 @@
 package io.wgfabric.agent.wireguard;
 
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.net.PublicKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  */
 public final class HandshakePacer {
     /** The maximum number of initial handshakes that this node has in flight. */
-    static final int MAX_CONCURRENT = 16;
+    public static final int MAX_CONCURRENT = 16;
 
     /** The time after which a handshake without a response no longer counts toward the concurrency limit. */
     static final Duration PENDING_TIMEOUT = Duration.ofSeconds(1);

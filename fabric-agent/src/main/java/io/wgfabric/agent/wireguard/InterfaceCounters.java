@@ -23,7 +23,7 @@ public record InterfaceCounters(long received, long sent, long bytes) {
     private static final int COLUMNS = 8;
 
     /** Returns the counters of an interface, or empty if it does not exist or they cannot be read. */
-    static Optional<InterfaceCounters> read(String name) {
+    public static Optional<InterfaceCounters> read(String name) {
         try (InputStream in = new FileInputStream(PROC_NET_DEV)) {
             return parse(new String(in.readAllBytes(), StandardCharsets.ISO_8859_1), name);
         } catch (IOException e) {

@@ -1,9 +1,9 @@
 package io.wgfabric.agent.wireguard;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package io.wgfabric.agent.wireguard;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Prefix;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
 import org.jspecify.annotations.Nullable;
 
 /** A route through one of this node's interfaces, with an optional preferred source address. */

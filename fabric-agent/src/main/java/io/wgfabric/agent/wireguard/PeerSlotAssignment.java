@@ -3,8 +3,8 @@ package io.wgfabric.agent.wireguard;
 import static io.wgfabric.agent.wireguard.ActualNetwork.MAIN;
 import static io.wgfabric.agent.wireguard.ActualNetwork.SPARE;
 
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;

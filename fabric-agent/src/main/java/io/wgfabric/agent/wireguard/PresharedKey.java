@@ -43,7 +43,7 @@ public final class PresharedKey {
     }
 
     /** Returns the key as 64 lowercase ASCII hex digits for the UAPI. The caller must zero the array. */
-    byte[] secretHex() {
+    public byte[] secretHex() {
         byte[] hex = new byte[2 * BYTES];
         for (int i = 0; i < BYTES; i++) {
             hex[2 * i] = (byte) Character.forDigit((bytes[i] >> 4) & 0xf, 16);
@@ -53,7 +53,7 @@ public final class PresharedKey {
     }
 
     /** Parses a key from the ASCII hex digits at {@code start}. */
-    static PresharedKey fromHex(byte[] text, int start) {
+    public static PresharedKey fromHex(byte[] text, int start) {
         byte[] key = new byte[BYTES];
         for (int i = 0; i < BYTES; i++) {
             key[i] = (byte)
@@ -63,7 +63,7 @@ public final class PresharedKey {
     }
 
     /** Returns the key as 44 ASCII Base64 characters for {@code wg}. The caller must zero the array. */
-    byte[] secretBase64() {
+    public byte[] secretBase64() {
         return Base64.getEncoder().encode(bytes);
     }
 

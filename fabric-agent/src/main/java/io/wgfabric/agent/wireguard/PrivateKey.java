@@ -1,6 +1,6 @@
 package io.wgfabric.agent.wireguard;
 
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.net.PublicKey;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Arrays;
@@ -52,7 +52,7 @@ public final class PrivateKey {
     }
 
     /** Compares this key in constant time with raw key bytes read from an interface. */
-    boolean matches(byte[] secret) {
+    public boolean matches(byte[] secret) {
         return MessageDigest.isEqual(bytes, secret);
     }
 
@@ -74,7 +74,7 @@ public final class PrivateKey {
     }
 
     /** Returns the key as 64 lowercase ASCII hex digits for the UAPI. The caller must zero the array. */
-    byte[] secretHex() {
+    public byte[] secretHex() {
         byte[] raw = secretBytes();
         byte[] hex = new byte[2 * BYTES];
         for (int i = 0; i < BYTES; i++) {
@@ -86,7 +86,7 @@ public final class PrivateKey {
     }
 
     /** Returns the key as 44 ASCII Base64 characters for {@code wg}. The caller must zero the array. */
-    byte[] secretBase64() {
+    public byte[] secretBase64() {
         byte[] raw = secretBytes();
         byte[] text = Base64.getEncoder().encode(raw);
         Arrays.fill(raw, (byte) 0);

@@ -3,9 +3,9 @@ package io.wgfabric.agent.wireguard;
 import static io.wgfabric.agent.wireguard.ActualNetwork.MAIN;
 import static io.wgfabric.agent.wireguard.ActualNetwork.SPARE;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;

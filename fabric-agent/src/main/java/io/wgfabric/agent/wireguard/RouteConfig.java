@@ -1,8 +1,8 @@
 package io.wgfabric.agent.wireguard;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.Prefix;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -80,22 +80,22 @@ public record RouteConfig(
     }
 
     /** Returns the pools of one address family; empty if this node has no address in that family. */
-    List<Prefix> pools(boolean v4) {
+    public List<Prefix> pools(boolean v4) {
         return filterByFamily(pools, v4);
     }
 
     /** Returns other nodes' subnets of one address family; empty if this node has no address in that family. */
-    List<Prefix> remoteSubnets(boolean v4) {
+    public List<Prefix> remoteSubnets(boolean v4) {
         return filterByFamily(remoteSubnets, v4);
     }
 
     /** Returns this node's subnets of one address family; empty if it has no address in that family. */
-    List<Prefix> localSubnets(boolean v4) {
+    public List<Prefix> localSubnets(boolean v4) {
         return filterByFamily(localSubnets, v4);
     }
 
     /** Returns the directly attached subnets that lie within a pool and therefore bypass the overlay. */
-    List<Prefix> attachedSubnetsInPools(boolean v4) {
+    public List<Prefix> attachedSubnetsInPools(boolean v4) {
         return attachedSubnets.stream()
                 .filter(subnet -> pools(v4).stream()
                         .anyMatch(pool -> pool.length() <= subnet.length() && pool.contains(subnet.address())))

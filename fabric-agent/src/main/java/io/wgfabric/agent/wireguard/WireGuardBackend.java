@@ -1,6 +1,7 @@
 package io.wgfabric.agent.wireguard;
 
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.api.net.PublicKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.net.Endpoint;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Optional;

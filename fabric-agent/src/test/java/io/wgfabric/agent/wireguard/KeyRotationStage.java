@@ -1,9 +1,9 @@
 package io.wgfabric.agent.wireguard;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The successive desired states of a node and its peer: startup, key rotation, and then all other kinds of change at
  * once. The keys are deterministic, so the states are the same in every process.
  */
-enum KeyRotationStage {
+public enum KeyRotationStage {
     INITIAL,
     SPARE_CREATED,
     ON_SPARE,
@@ -39,7 +39,7 @@ enum KeyRotationStage {
     }
 
     /** Returns the public keys of all nodes in all stages. */
-    static Set<PublicKey> keys() {
+    public static Set<PublicKey> keys() {
         return IntStream.range(0, KEY_COUNT)
                 .mapToObj(KeyRotationStage::publicKey)
                 .collect(Collectors.toCollection(TreeSet::new));
@@ -70,7 +70,7 @@ enum KeyRotationStage {
     }
 
     /** Returns the desired state of the node under test, which has one real peer and several that do not exist. */
-    DesiredNetwork nodeState(Address peer) {
+    public DesiredNetwork nodeState(Address peer) {
         boolean last = this == PEERS_CHANGED;
         List<DesiredPeer> peers = new ArrayList<>();
         peers.add(new DesiredPeer(
@@ -104,7 +104,7 @@ enum KeyRotationStage {
     }
 
     /** Returns the desired state of the real peer, which is the responder. */
-    DesiredNetwork peerState() {
+    public DesiredNetwork peerState() {
         @Nullable PublicKey spare = hasSpare() ? publicKey(1) : null;
         DesiredPeer node = new DesiredPeer(
                 "node", allowedIps(1), nodeMainKey().privateKey().publicKey(), spare, slot(), false, null, null, 0);

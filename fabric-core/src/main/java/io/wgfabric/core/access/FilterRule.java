@@ -1,7 +1,7 @@
 package io.wgfabric.core.access;
 
-import io.wgfabric.api.PortRange;
-import io.wgfabric.api.Prefix;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.net.Prefix;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

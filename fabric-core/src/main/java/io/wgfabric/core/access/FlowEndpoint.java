@@ -1,11 +1,11 @@
 package io.wgfabric.core.access;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.Selector;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.policy.Selector;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.wgfabric.core.access;
 
-import io.wgfabric.api.AccessRule;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.Selector;
-import io.wgfabric.api.Selector.Kind;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.Selector;
+import io.wgfabric.api.policy.Selector.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.wgfabric.core.access;
 
-import io.wgfabric.api.AccessPolicy;
-import io.wgfabric.api.AccessPolicy.AccessTest;
-import io.wgfabric.api.AccessRule;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.PortRange;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.Selector;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessPolicy.AccessTest;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.Selector;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;

@@ -1,16 +1,16 @@
 package io.wgfabric.core.backup;
 
-import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Revision;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.core.codec.CodecException;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Sealer;
-import io.wgfabric.core.state.FabricState;
 import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.state.model.FabricState;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

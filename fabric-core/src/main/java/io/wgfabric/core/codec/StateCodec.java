@@ -1,11 +1,11 @@
 package io.wgfabric.core.codec;
 
-import io.wgfabric.api.Actor;
-import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.core.state.CommandEnvelope;
-import io.wgfabric.core.state.FabricState;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.state.model.CommandEnvelope;
+import io.wgfabric.core.state.model.FabricState;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;

@@ -1,9 +1,8 @@
 package io.wgfabric.core.codec;
 
-import io.wgfabric.api.Node;
-import io.wgfabric.api.Revision;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.core.codec.RecordCodec.StringFormat;
-import io.wgfabric.core.wire.SerializedNode;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;

@@ -1,6 +1,6 @@
 package io.wgfabric.core.crypto;
 
-import io.wgfabric.api.Bytes;
+import io.wgfabric.api.common.Bytes;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;

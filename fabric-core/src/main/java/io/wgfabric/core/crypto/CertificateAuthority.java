@@ -1,7 +1,7 @@
 package io.wgfabric.core.crypto;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;

@@ -1,6 +1,6 @@
 package io.wgfabric.core.crypto;
 
-import io.wgfabric.api.Bytes;
+import io.wgfabric.api.common.Bytes;
 import java.nio.ByteBuffer;
 import java.security.cert.X509Certificate;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.wgfabric.core.crypto;
 
-import io.wgfabric.api.Bytes;
+import io.wgfabric.api.common.Bytes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.security.GeneralSecurityException;

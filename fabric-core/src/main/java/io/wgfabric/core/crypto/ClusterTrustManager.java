@@ -1,6 +1,6 @@
 package io.wgfabric.core.crypto;
 
-import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.common.ClusterId;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;

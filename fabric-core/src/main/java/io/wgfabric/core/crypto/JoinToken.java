@@ -1,11 +1,11 @@
 package io.wgfabric.core.crypto;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Prefix;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Base64;

@@ -1,9 +1,9 @@
 package io.wgfabric.core.crypto;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
 import java.nio.charset.StandardCharsets;
 import java.security.PrivateKey;
 import java.security.PublicKey;

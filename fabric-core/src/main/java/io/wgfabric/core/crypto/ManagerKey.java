@@ -1,7 +1,7 @@
 package io.wgfabric.core.crypto;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ManagerServices;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.node.ManagerServices;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.bouncycastle.crypto.AsymmetricCipherKeyPair;

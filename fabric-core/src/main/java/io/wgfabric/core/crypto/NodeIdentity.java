@@ -1,8 +1,8 @@
 package io.wgfabric.core.crypto;
 
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;

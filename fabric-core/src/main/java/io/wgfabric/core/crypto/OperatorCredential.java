@@ -1,8 +1,8 @@
 package io.wgfabric.core.crypto;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Operator;
-import io.wgfabric.api.OperatorId;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.security.Operator;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Base64;

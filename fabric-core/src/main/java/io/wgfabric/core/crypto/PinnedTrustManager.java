@@ -1,8 +1,8 @@
 package io.wgfabric.core.crypto;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.Role;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

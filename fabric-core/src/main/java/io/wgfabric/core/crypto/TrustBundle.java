@@ -1,6 +1,6 @@
 package io.wgfabric.core.crypto;
 
-import io.wgfabric.api.Bytes;
+import io.wgfabric.api.common.Bytes;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.cert.CertificateException;

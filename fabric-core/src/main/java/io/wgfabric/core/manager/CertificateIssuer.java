@@ -1,10 +1,10 @@
 package io.wgfabric.core.manager;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Node;
 import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;

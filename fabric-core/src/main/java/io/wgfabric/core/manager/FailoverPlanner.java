@@ -2,10 +2,10 @@ package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.Topology;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
@@ -185,7 +185,9 @@ public final class FailoverPlanner {
     private boolean isStable(Node router) {
         return router.isDevice()
                 || presence.last(router.id())
-                        .filter(last -> presence.silence(router.id()).compareTo(PresenceTracker.FAILOVER_HEARTBEAT_INTERVAL.multipliedBy(2)) < 0
+                        .filter(last -> presence.silence(router.id())
+                                                .compareTo(PresenceTracker.FAILOVER_HEARTBEAT_INTERVAL.multipliedBy(2))
+                                        < 0
                                 && !last.since().plus(SILENT_AFTER).isAfter(last.at()))
                         .isPresent();
     }

@@ -2,11 +2,11 @@ package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.InterfaceSlot;
-import io.wgfabric.api.MeshSettings;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.PresharedKeyState;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.PresharedKeyState;
 import io.wgfabric.core.presence.PresenceTracker;
 import java.time.Duration;
 import java.time.Instant;

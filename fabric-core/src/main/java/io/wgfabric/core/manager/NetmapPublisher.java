@@ -1,8 +1,8 @@
 package io.wgfabric.core.manager;
 
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.PublishedNetmap;

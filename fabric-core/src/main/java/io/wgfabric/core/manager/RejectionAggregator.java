@@ -1,11 +1,12 @@
 package io.wgfabric.core.manager;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.Limits;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.ratelimit.SourceAddresses;
 import io.wgfabric.core.state.InternalCommand.RecordRefusal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,15 +1,15 @@
 package io.wgfabric.core.manager;
 
-import io.wgfabric.api.Actor;
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.SealingKeyState;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.SealingKeyState;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.ManagerKey;
 import io.wgfabric.core.crypto.Sealer;

@@ -1,7 +1,7 @@
 package io.wgfabric.core.netmap;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.security.MessageDigest;

@@ -1,6 +1,6 @@
 package io.wgfabric.core.netmap;
 
-import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CertificateAuthority;

@@ -1,8 +1,8 @@
 package io.wgfabric.core.netmap;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

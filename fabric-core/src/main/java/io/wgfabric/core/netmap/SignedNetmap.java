@@ -1,6 +1,6 @@
 package io.wgfabric.core.netmap;
 
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.crypto.CryptoException;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.wgfabric.core.netmap;
 
-import io.wgfabric.api.AccessRule;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.StateVersion;
-import io.wgfabric.api.Topology;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.access.FlowEndpoint;
 import io.wgfabric.core.access.PacketFilterCompiler;

@@ -1,7 +1,7 @@
 package io.wgfabric.core.netmap;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.StateVersion;
 import java.security.cert.X509Certificate;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package io.wgfabric.core.presence;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.core.wire.Heartbeat;

@@ -1,8 +1,8 @@
 package io.wgfabric.core.presence;
 
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.PairReport;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.PairReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.wgfabric.core.presence;
 
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.PairReport;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.wire.DeviceReport;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.PairReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;

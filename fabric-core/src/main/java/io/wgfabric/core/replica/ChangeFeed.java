@@ -1,17 +1,17 @@
 package io.wgfabric.core.replica;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.ChangeBatch;
 import io.wgfabric.api.Cursor;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.RemovedNode;
-import io.wgfabric.api.TokenId;
-import io.wgfabric.core.state.AuditChain;
-import io.wgfabric.core.state.FabricState;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.FabricState;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -3,9 +3,9 @@ package io.wgfabric.core.replica;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.Replica;
-import io.wgfabric.core.state.CommandEnvelope;
-import io.wgfabric.core.state.FabricState;
 import io.wgfabric.core.state.FabricStateMachine;
+import io.wgfabric.core.state.model.CommandEnvelope;
+import io.wgfabric.core.state.model.FabricState;
 import java.util.function.Supplier;
 
 /** Rebuilds the state from a stored snapshot and log for inspection, without joining the cluster. Not thread-safe. */

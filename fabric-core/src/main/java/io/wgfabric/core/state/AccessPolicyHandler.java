@@ -1,12 +1,12 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.AccessPolicy;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command.SetPolicy;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.PolicyVersion;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.PolicyVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.wgfabric.core.state;
 
 import io.wgfabric.api.Command.ApproveNode;
-import io.wgfabric.api.Node;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.node.Node;
 
 /** Handles the approval of pending nodes. */
 final class ApprovalHandler {

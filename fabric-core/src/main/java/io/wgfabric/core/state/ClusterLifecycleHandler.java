@@ -2,11 +2,12 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.Node;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
+import io.wgfabric.core.state.model.AddressAllocator;
 import java.util.ArrayList;
 import java.util.List;
 import org.pcollections.TreePMap;

@@ -1,16 +1,19 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Address;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.RemovedNode;
-import io.wgfabric.api.SigningKeyGenerations;
-import io.wgfabric.api.SigningKeyType;
-import io.wgfabric.api.Token;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.SigningKeyGenerations;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.state.model.AddressAllocator;
+import io.wgfabric.core.state.model.CommandEnvelope;
+import io.wgfabric.core.state.model.TombstoneTable;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

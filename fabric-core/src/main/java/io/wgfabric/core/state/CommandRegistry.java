@@ -6,15 +6,16 @@ import static io.wgfabric.core.state.PermissionChecker.PermissionRequirement.ope
 import static io.wgfabric.core.state.PermissionChecker.PermissionRequirement.self;
 import static io.wgfabric.core.state.PermissionChecker.PermissionRequirement.system;
 
-import io.wgfabric.api.Actor;
-import io.wgfabric.api.Authorizer;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Operator;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Authorizer;
+import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.state.PermissionChecker.PermissionRequirement;
+import io.wgfabric.core.state.model.CommandEnvelope;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -1,14 +1,18 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Limits;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.Revision;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.CommandEnvelope;
+import io.wgfabric.core.state.model.FabricState;
+import io.wgfabric.core.state.model.IdempotencyTable;
 import java.time.Instant;
 
 /**

@@ -3,8 +3,8 @@ package io.wgfabric.core.state;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.ManagerServices;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.node.ManagerServices;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

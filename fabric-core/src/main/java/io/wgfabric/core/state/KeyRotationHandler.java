@@ -1,11 +1,11 @@
 package io.wgfabric.core.state;
 
 import io.wgfabric.api.Command.RotateNodeKey;
-import io.wgfabric.api.InterfaceSlot;
-import io.wgfabric.api.KeyRotation;
-import io.wgfabric.api.KeyRotation.Phase;
-import io.wgfabric.api.Node;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.KeyRotation;
+import io.wgfabric.api.node.KeyRotation.Phase;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
 import io.wgfabric.core.state.InternalCommand.PublishKey;
 import java.util.function.Predicate;

@@ -1,16 +1,16 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Address;
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.Command.RenameNode;
 import io.wgfabric.api.Command.RenewNode;
 import io.wgfabric.api.Command.TagNode;
-import io.wgfabric.api.GatewaySettings;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.UpdateNode;
 import java.util.Collections;
 import java.util.TreeSet;

@@ -4,11 +4,11 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.CreateOperator;
 import io.wgfabric.api.Command.RevokeOperator;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.IdentityProvider;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.Operator;
-import io.wgfabric.api.Operator.AccessLevel;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.Operator.AccessLevel;
 import java.util.Objects;
 
 /**

@@ -1,15 +1,15 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Operator;
-import io.wgfabric.api.Operator.AccessLevel;
-import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.Operator.AccessLevel;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 

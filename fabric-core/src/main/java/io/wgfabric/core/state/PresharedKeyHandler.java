@@ -1,13 +1,13 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.InterfaceSlot;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeKeys;
-import io.wgfabric.api.PresharedKeyState;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.security.PresharedKeyState;
 import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
 import java.util.TreeSet;
 

@@ -2,11 +2,11 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.Command.QuarantineNode;
 import io.wgfabric.api.Command.ReleaseNode;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.Token;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Token;
 import io.wgfabric.core.state.InternalCommand.EndQuarantine;
 import java.time.Duration;
 import java.time.Instant;

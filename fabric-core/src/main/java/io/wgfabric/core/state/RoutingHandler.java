@@ -1,17 +1,17 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Address;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command.ApproveRoutes;
 import io.wgfabric.api.Command.SetHub;
 import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeRouting;
-import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.Topology;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.NodeRouting;
+import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.state.InternalCommand.OfferRoutes;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.SealingKeyState;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.SealingKeyState;
 import io.wgfabric.core.state.InternalCommand.RotateSealingKey;
 import java.util.Collection;
 import java.util.Objects;

@@ -1,11 +1,11 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command.RetireSigningKey;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.SigningKeyGenerations;
-import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.security.SigningKeyGenerations;
+import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.state.InternalCommand.UseSigningKey;
 import java.util.Objects;

@@ -1,14 +1,14 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.AccessPolicy;
-import io.wgfabric.api.AccessRule;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.MeshSettings;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.Selector;
-import io.wgfabric.api.Topology;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.Selector;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

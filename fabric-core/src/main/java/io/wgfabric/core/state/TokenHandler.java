@@ -2,12 +2,13 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.Limits;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.Token;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.security.Token;
 import io.wgfabric.core.state.InternalCommand.CreateToken;
+import io.wgfabric.core.state.model.CommandEnvelope;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

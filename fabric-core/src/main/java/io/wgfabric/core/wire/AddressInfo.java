@@ -1,12 +1,12 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.AddressStatus;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.AddressStatus;
+import io.wgfabric.api.node.Node;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;

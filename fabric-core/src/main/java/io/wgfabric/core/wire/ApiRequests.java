@@ -1,16 +1,16 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.IdentityProvider;
-import io.wgfabric.api.InterfaceSlot;
-import io.wgfabric.api.ManagerServices;
-import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Operator;
-import io.wgfabric.api.OperatorId;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.crypto.OperatorCredential;
 import java.time.Duration;
 import java.util.Collections;

@@ -1,13 +1,14 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.AccessPolicy;
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.DnsSettings;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.OperatorId;
-import io.wgfabric.api.Revision;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.node.PairReport;
+import io.wgfabric.api.policy.AccessPolicy;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.Bytes;
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.core.crypto.CaCertificate;
 import java.util.List;
 

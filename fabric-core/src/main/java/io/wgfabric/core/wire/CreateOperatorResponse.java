@@ -1,8 +1,8 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.OperatorId;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.OperatorId;
 import java.util.List;
 
 /**

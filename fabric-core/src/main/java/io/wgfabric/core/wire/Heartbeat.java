@@ -1,11 +1,12 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.PairReport;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;

@@ -1,8 +1,8 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Prefix;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,12 +1,12 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ManagerServices;
-import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.NodeKeys;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeKeys;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Node;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.netmap.SignedNetmap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.Operator;
-import io.wgfabric.api.OperatorId;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.security.Operator;
 
 /**
  * The public details of an operator, without any secret.

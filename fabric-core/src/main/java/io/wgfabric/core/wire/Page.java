@@ -1,6 +1,6 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.Revision;
+import io.wgfabric.api.common.Revision;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.PublicKey;
 import java.util.List;
 import java.util.Objects;
 
@@ -16,7 +16,7 @@ public record PresharedKeyRequest(List<PeerPair> pairs) {
     /**
      * Identifies the tunnel between two nodes on one interface slot.
      *
-     * @param generation the PSK generation, starting at 1; see {@link io.wgfabric.api.PresharedKeyState}
+     * @param generation the PSK generation, starting at 1; see {@link io.wgfabric.api.security.PresharedKeyState}
      * @param own the requesting node's public key
      * @param node the peer
      * @param other the peer's public key

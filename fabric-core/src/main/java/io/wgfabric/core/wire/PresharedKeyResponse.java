@@ -1,6 +1,6 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.Bytes;
+import io.wgfabric.api.common.Bytes;
 import java.util.List;
 
 /**

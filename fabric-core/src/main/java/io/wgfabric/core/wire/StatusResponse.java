@@ -1,10 +1,10 @@
 package io.wgfabric.core.wire;
 
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.Revision;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.net.Prefix;
 import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;

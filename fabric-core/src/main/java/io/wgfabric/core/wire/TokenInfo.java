@@ -1,13 +1,13 @@
 package io.wgfabric.core.wire;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.wgfabric.api.Address;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.Token;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.security.Token;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;

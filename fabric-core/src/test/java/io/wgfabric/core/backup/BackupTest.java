@@ -8,14 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Sealer;
-import io.wgfabric.core.state.AuditChain;
-import io.wgfabric.core.state.FabricState;
 import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.state.TestStates;
+import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.FabricState;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;

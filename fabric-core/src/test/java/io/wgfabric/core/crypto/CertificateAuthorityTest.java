@@ -3,10 +3,10 @@ package io.wgfabric.core.crypto;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
 import java.math.BigInteger;
 import java.security.KeyPair;
 import java.security.cert.CertificateException;

@@ -2,10 +2,10 @@ package io.wgfabric.core.crypto;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
 import io.wgfabric.core.codec.Json;
 import java.io.File;
 import java.io.IOException;

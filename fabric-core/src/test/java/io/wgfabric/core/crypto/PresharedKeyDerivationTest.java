@@ -2,9 +2,9 @@ package io.wgfabric.core.crypto;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.core.crypto.PresharedKeyDerivation.PeerKey;
 import java.util.Arrays;
 import java.util.HexFormat;

@@ -2,11 +2,11 @@ package io.wgfabric.core.fuzz;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CaPin;
 import io.wgfabric.core.crypto.CertificateAuthority;

@@ -4,9 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Prefix;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.ratelimit.SourceAddresses;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;

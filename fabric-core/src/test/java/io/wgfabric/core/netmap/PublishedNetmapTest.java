@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
 import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -1,15 +1,15 @@
 package io.wgfabric.core.netmap;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeKeys;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.PublicKey;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;

@@ -3,12 +3,12 @@ package io.wgfabric.core.presence;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Revision;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.node.PairReport;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.PairReport;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,8 +3,8 @@ package io.wgfabric.core.presence;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Revision;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Duration;

@@ -5,11 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.state.model.AddressAllocator;
 import java.math.BigInteger;
 import java.time.Duration;
 import java.time.Instant;
@@ -336,7 +337,7 @@ class AddressAllocatorPropertyTest {
 
     @Test
     void prefersReleasedAddressesAboveReuseThreshold() {
-        int threshold = io.wgfabric.api.Limits.ADDRESS_REUSE_THRESHOLD;
+        int threshold = io.wgfabric.api.common.Limits.ADDRESS_REUSE_THRESHOLD;
         AddressAllocator allocator = AddressAllocator.of(List.of(Prefix.parse("fd00::/64")));
         for (int i = 0; i <= threshold; i++) {
             AddressAllocator.Allocation allocation =

@@ -5,13 +5,13 @@ import static io.wgfabric.core.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command.RetireSigningKey;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.SigningKeyType;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.state.InternalCommand.RaiseLevel;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.state.InternalCommand.UseSigningKey;

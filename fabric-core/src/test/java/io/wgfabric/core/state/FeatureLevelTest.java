@@ -8,23 +8,24 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
-import io.wgfabric.api.ManagerServices;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.CodecException;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.model.CommandEnvelope;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -170,16 +171,16 @@ class FeatureLevelTest {
 
     private static Command bootstrap() {
         return new InternalCommand.BootstrapCluster(
-                io.wgfabric.api.ClusterId.of(1),
-                List.of(io.wgfabric.api.Prefix.parse("10.0.0.0/24")),
-                io.wgfabric.api.Bytes.of(new byte[] {1}),
+                io.wgfabric.api.common.ClusterId.of(1),
+                List.of(io.wgfabric.api.net.Prefix.parse("10.0.0.0/24")),
+                io.wgfabric.api.common.Bytes.of(new byte[] {1}),
                 new java.util.TreeMap<>(),
                 new java.util.TreeMap<>(),
-                new io.wgfabric.api.Operator(
-                        io.wgfabric.api.OperatorId.of(1),
+                new io.wgfabric.api.security.Operator(
+                        io.wgfabric.api.common.OperatorId.of(1),
                         "admin",
-                        io.wgfabric.api.Operator.AccessLevel.ADMIN,
-                        io.wgfabric.api.Bytes.of(new byte[32])));
+                        io.wgfabric.api.security.Operator.AccessLevel.ADMIN,
+                        io.wgfabric.api.common.Bytes.of(new byte[32])));
     }
 
     private static void submit(ReplicatedFabric fabric, String request, Command command) {

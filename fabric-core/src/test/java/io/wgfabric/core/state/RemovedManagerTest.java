@@ -5,10 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.StateCodec;
+import io.wgfabric.core.state.model.FabricState;
 import org.junit.jupiter.api.Test;
 
 class RemovedManagerTest {

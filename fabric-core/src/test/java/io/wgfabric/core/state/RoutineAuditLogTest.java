@@ -4,13 +4,14 @@ import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Actor;
-import io.wgfabric.api.Address;
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.state.model.AuditChain;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,9 +1,12 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Actor;
-import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.Operator;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.state.model.AuditChain;
+import io.wgfabric.core.state.model.FabricState;
+import io.wgfabric.core.state.model.IdempotencyTable;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;

@@ -7,16 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Actor;
-import io.wgfabric.api.Address;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.state.model.FabricState;
 import org.junit.jupiter.api.Test;
 
 class TokenHandlerTest {

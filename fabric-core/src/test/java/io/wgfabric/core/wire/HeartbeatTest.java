@@ -6,9 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.PairReport;
 import io.wgfabric.core.codec.Json;
 import java.util.Collections;
 import java.util.List;

@@ -39,7 +39,7 @@
  *     that cannot write stays leader, so nothing is acknowledged.</td></tr>
  * <tr><th>s19</th><td>Fails: the old leader acknowledges writes alone and serves a stale read.</td></tr>
  * <tr><th>s20</th><td>Fails: a forwarded request never completes.</td></tr>
- * <tr><th>s21</th><td>Random schedules; see {@code io.wgfabric.simulation.world}. Not run against upstream.</td></tr>
+ * <tr><th>s21</th><td>Random schedules; see {@code io.wgfabric.simulation.simulator}. Not run against upstream.</td></tr>
  * <tr><th>t01</th><td>Fails: a read without a quorum acknowledges the preceding writes, which are then lost.</td></tr>
  * <tr><th>t02</th><td>Fails: acknowledged commands are lost. The log is empty after a snapshot installation and a
  *     restart.</td></tr>

@@ -1,11 +1,11 @@
 package io.wgfabric.manager.devices;
 
 import io.wgfabric.agent.wireguard.PresharedKey;
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.core.wire.DeviceMessages.ImportedPeer;
 import java.text.Normalizer;
 import java.util.ArrayList;

@@ -1,18 +1,18 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.AccessPolicy;
-import io.wgfabric.api.AccessRule;
-import io.wgfabric.api.Address;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.PolicyVersion;
-import io.wgfabric.api.PortRange;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Selector;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.PolicyVersion;
+import io.wgfabric.api.policy.Selector;
 import io.wgfabric.core.access.FlowEndpoint;
 import io.wgfabric.core.access.PolicyEvaluator;
 import io.wgfabric.core.wire.ApiResponses.PolicyExplanation;
@@ -21,6 +21,9 @@ import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionsResponse;
 import io.wgfabric.core.wire.ApiResponses.UnfilteredNode;
+import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RouteSupport;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -205,7 +208,7 @@ final class AccessPolicyResource {
         if (rule.isPresent()) {
             return new PolicyExplanation(
                     true,
-                    "allowed by rule " + (rule.getAsInt() + 1) + ": "
+                    "rule " + (rule.getAsInt() + 1) + " allows it: "
                             + policy.rules().get(rule.getAsInt()),
                     rule.getAsInt() + 1);
         }

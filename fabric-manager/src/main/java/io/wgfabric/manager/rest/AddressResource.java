@@ -1,16 +1,18 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.AddressStatus;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.PoolUsage;
-import io.wgfabric.api.Prefix;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.AddressStatus;
+import io.wgfabric.api.net.PoolUsage;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.wire.AddressInfo;
 import io.wgfabric.core.wire.ApiRequests.AddPoolRequest;
 import io.wgfabric.core.wire.ApiRequests.ReserveAddressRequest;
 import io.wgfabric.core.wire.Page;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RouteSupport;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;

@@ -1,7 +1,10 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.core.state.FabricState;
+import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RouteSupport;
 import java.util.concurrent.Semaphore;
 
 /** Handles {@code GET /v1/backup}: returns a sealed copy of the latest state, confirmed by a quorum. */

@@ -1,8 +1,11 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.Node;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.core.manager.CertificateIssuer;
 import io.wgfabric.core.wire.CertificateRequest;
+import io.wgfabric.manager.rest.routing.Caller;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RouteSupport;
 import java.security.cert.X509Certificate;
 
 /** REST endpoint at which a member renews its certificate. */

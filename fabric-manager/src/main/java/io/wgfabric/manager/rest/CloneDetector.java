@@ -1,6 +1,6 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.wire.NodeInfo;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

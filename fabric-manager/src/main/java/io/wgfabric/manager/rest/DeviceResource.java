@@ -1,10 +1,10 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.agent.wireguard.PrivateKey;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.PublicKey;
 import io.wgfabric.api.Rejection;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.core.DeviceAdmission;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
@@ -15,6 +15,9 @@ import io.wgfabric.core.wire.DeviceMessages.DeviceJoinRequest;
 import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
 import io.wgfabric.manager.devices.DeviceConfigWriter;
 import io.wgfabric.manager.devices.QrImage;
+import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RouteSupport;
 import java.security.SecureRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;

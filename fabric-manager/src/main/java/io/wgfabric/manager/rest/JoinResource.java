@@ -2,6 +2,11 @@ package io.wgfabric.manager.rest;
 
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.manager.rest.auth.AuthFilter;
+import io.wgfabric.manager.rest.routing.Caller;
+import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RouteSupport;
 import java.util.concurrent.CompletionStage;
 
 /** REST endpoint at which a node joins the cluster. */

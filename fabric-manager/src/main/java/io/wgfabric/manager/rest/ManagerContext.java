@@ -1,9 +1,9 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.core.DeviceAdmission;
 import io.wgfabric.core.NodeAdmission;
 import io.wgfabric.core.TokenIssuer;

@@ -14,6 +14,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.manager.rest.routing.Problem;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;

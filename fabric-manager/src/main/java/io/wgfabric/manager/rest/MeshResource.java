@@ -3,15 +3,17 @@ package io.wgfabric.manager.rest;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.MeshSettings;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.PresharedKeyState;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Topology;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.security.PresharedKeyState;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.ApiRequests.MeshSettingsRequest;
 import io.wgfabric.core.wire.ApiRequests.SetPresharedKeysRequest;
 import io.wgfabric.core.wire.ApiResponses.MeshResponse;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RouteSupport;
 import java.time.Duration;
 
 /** REST endpoints for the cluster-wide mesh settings. */

@@ -2,15 +2,20 @@ package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.RemovedNode;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.SigningKeyType;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.core.netmap.SpokeNetmapFactory;
+import io.wgfabric.manager.rest.routing.AccessRequirement;
+import io.wgfabric.manager.rest.watch.FairConnectionLimiter;
+import io.wgfabric.manager.rest.watch.NetmapUpdate;
+import io.wgfabric.manager.rest.watch.WatchStream;
+import io.wgfabric.manager.rest.watch.WatchStreamProber;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * the same update in every stream's slot; other threads encrypt and send it. A slow client therefore never blocks the
  * state machine or other clients.
  */
-final class NetmapBroadcaster implements AutoCloseable {
+public final class NetmapBroadcaster implements AutoCloseable {
     /** Idle time after which a stream is pinged, so that both ends know it is alive. */
     static final Duration PING_INTERVAL = Duration.ofSeconds(2);
 
@@ -45,7 +50,7 @@ final class NetmapBroadcaster implements AutoCloseable {
     static final Duration LEADERLESS_TIMEOUT = Duration.ofSeconds(5);
 
     /** Minimum time for which changes are batched after a publication. It is longer with many clients, or none. */
-    static final Duration MIN_BATCH_DELAY = Duration.ofMillis(20);
+    public static final Duration MIN_BATCH_DELAY = Duration.ofMillis(20);
 
     /** Maximum time for which changes are batched while clients are connected. */
     private static final Duration MAX_BATCH_DELAY = Duration.ofMillis(500);
@@ -54,7 +59,7 @@ final class NetmapBroadcaster implements AutoCloseable {
      * Time for which changes are batched while no client is connected. They are still signed, because many clients may
      * connect at once and deltas are smaller than a full netmap.
      */
-    static final Duration IDLE_BATCH_DELAY = Duration.ofSeconds(5);
+    public static final Duration IDLE_BATCH_DELAY = Duration.ofSeconds(5);
 
     /**
      * Maximum updates per second across all streams during continuous change. Without it, a burst of joins would
@@ -257,7 +262,7 @@ final class NetmapBroadcaster implements AutoCloseable {
     }
 
     /** Returns how long changes are batched for the given number of streams. */
-    static Duration batchDelay(int streamCount) {
+    public static Duration batchDelay(int streamCount) {
         if (streamCount == 0) {
             return IDLE_BATCH_DELAY;
         }

@@ -1,11 +1,13 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.PairReport;
 import io.wgfabric.core.wire.ApiResponses.NodePairReports;
 import io.wgfabric.core.wire.ApiResponses.PairInfo;
-import io.wgfabric.core.wire.PairReport;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RouteSupport;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,9 +1,9 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.Actor;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.RemovedNode;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.NodeInfo.NodeStatus;

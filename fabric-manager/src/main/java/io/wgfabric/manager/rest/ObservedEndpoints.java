@@ -1,7 +1,7 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Endpoint;
 import java.util.Optional;
 import java.util.function.Function;
 

@@ -1,12 +1,21 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.agent.ControlClient;
+import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.core.crypto.ClusterTrustManager;
-import io.wgfabric.core.manager.RateLimiter;
+import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.manager.rest.auth.AuthFilter;
+import io.wgfabric.manager.rest.auth.OidcAuthenticator;
+import io.wgfabric.manager.rest.auth.SessionStore;
+import io.wgfabric.manager.rest.routing.ApiRoute;
+import io.wgfabric.manager.rest.routing.Caller;
+import io.wgfabric.manager.rest.routing.Problem;
+import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.RequestRouter;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.cert.X509Certificate;

@@ -1,9 +1,9 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.Fabric;
-import io.wgfabric.api.IdentityProvider;
-import io.wgfabric.api.OperatorId;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.core.wire.ApiRequests.SignInRequest;
 import io.wgfabric.core.wire.ApiResponses.IdentityProviderInfo;
 import io.wgfabric.core.wire.ApiResponses.SessionInfo;
@@ -11,6 +11,14 @@ import io.wgfabric.core.wire.ApiResponses.SignInLink;
 import io.wgfabric.core.wire.ApiResponses.SignInOptions;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.oidc.OpenIdClient.SignInAttempt;
+import io.wgfabric.manager.rest.auth.AuthFilter;
+import io.wgfabric.manager.rest.auth.CsrfGuard;
+import io.wgfabric.manager.rest.auth.OidcAuthenticator;
+import io.wgfabric.manager.rest.auth.SessionStore;
+import io.wgfabric.manager.rest.routing.Caller;
+import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RouteSupport;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Instant;

@@ -1,12 +1,14 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.SigningKeyGenerations;
-import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyGenerations;
+import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.ApiRequests.RetireKeyRequest;
 import io.wgfabric.core.wire.SigningKeyInfo;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RouteSupport;
 import java.util.Arrays;
 import java.util.Comparator;
 

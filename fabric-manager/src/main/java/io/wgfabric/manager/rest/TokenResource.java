@@ -1,18 +1,21 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.Command.RevokeToken;
+import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Rejection;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.Token;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Token;
 import io.wgfabric.core.TokenIssuer;
-import io.wgfabric.core.wire.CreateTokenRequest;
 import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.manager.devices.QrImage;
+import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RouteSupport;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 

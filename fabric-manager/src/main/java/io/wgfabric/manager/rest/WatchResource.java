@@ -1,10 +1,17 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.manager.rest.routing.ApiRoute;
+import io.wgfabric.manager.rest.routing.Caller;
+import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RouteSupport;
+import io.wgfabric.manager.rest.watch.NetmapUpdate;
+import io.wgfabric.manager.rest.watch.WatchStream;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Objects;

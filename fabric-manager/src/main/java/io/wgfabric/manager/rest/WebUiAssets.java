@@ -1,8 +1,12 @@
 package io.wgfabric.manager.rest;
 
-import static io.wgfabric.manager.rest.ApiRoute.GET;
+import static io.wgfabric.manager.rest.routing.ApiRoute.GET;
 
-import io.wgfabric.api.Bytes;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.manager.rest.routing.AccessRequirement;
+import io.wgfabric.manager.rest.routing.ApiRoute;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RouteSupport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -1,10 +1,12 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.LogBackoff;
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ManagerServices;
-import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.agent.system.LogBackoff;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.manager.storage.HostPort;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;

@@ -1,8 +1,9 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.util.Optional;
 

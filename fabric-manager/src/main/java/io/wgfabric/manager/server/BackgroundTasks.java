@@ -1,12 +1,12 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.LogBackoff;
-import io.wgfabric.api.Actor;
+import io.wgfabric.agent.system.LogBackoff;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.manager.LeaderController;
@@ -17,6 +17,8 @@ import io.wgfabric.core.state.InternalCommand.UpdateNode;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.manager.rest.ManagerContext;
+import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

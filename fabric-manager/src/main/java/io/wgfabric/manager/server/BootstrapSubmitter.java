@@ -1,8 +1,8 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.RequestId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import java.util.concurrent.CompletionException;

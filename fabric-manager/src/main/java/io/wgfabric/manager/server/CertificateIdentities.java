@@ -1,6 +1,6 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.api.ClusterId;
+import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.TrustBundle;
 import java.security.cert.CertificateException;

@@ -1,11 +1,11 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.Actor;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Operator;
-import io.wgfabric.api.Prefix;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.log.InProcessLog;
@@ -14,6 +14,8 @@ import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.state.InternalCommand.RaiseLevel;
+import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.InstantSource;

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.server;
 
+import io.wgfabric.manager.storage.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -2,6 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.manager.rest.RestService;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import javax.net.ssl.X509ExtendedTrustManager;
 

@@ -2,10 +2,11 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.wireguard.NetworkConfigException;
-import io.wgfabric.agent.wireguard.WireGuardBackends;
-import io.wgfabric.api.Endpoint;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

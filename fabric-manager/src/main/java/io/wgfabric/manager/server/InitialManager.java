@@ -1,13 +1,13 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.Actor;
-import io.wgfabric.api.ManagerServices;
-import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeKeys;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
@@ -16,6 +16,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.JoinNode;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.security.KeyPair;
 import java.security.SecureRandom;

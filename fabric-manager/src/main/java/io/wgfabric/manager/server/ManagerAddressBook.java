@@ -1,12 +1,14 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.manager.server.DataDirectory.ManagerAddresses;
+import io.wgfabric.manager.storage.DataDirectory.ManagerAddresses;
+import io.wgfabric.manager.storage.HostPort;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.List;

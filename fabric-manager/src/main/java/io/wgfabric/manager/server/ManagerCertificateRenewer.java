@@ -2,7 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.CertificateIssuer;

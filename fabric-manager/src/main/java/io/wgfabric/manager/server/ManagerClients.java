@@ -1,13 +1,16 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Role;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

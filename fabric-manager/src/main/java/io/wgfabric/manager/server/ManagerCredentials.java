@@ -2,8 +2,8 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.SigningKeyGenerations;
-import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.api.security.SigningKeyGenerations;
+import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;

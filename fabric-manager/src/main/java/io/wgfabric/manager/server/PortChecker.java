@@ -1,6 +1,7 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.wireguard.NetworkConfigException;
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -20,7 +21,7 @@ public final class PortChecker {
         checkProcessPorts(settings, frontend);
         if (settings.tunnel()) {
             try {
-                io.wgfabric.agent.UdpPorts.requireFreeWireGuard(settings.wireguardPort(), settings.sparePort());
+                io.wgfabric.agent.system.UdpPorts.requireFreeWireGuard(settings.wireguardPort(), settings.sparePort());
             } catch (NetworkConfigException e) {
                 throw new IOException(e.getMessage(), e);
             }

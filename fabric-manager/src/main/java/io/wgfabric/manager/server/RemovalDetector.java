@@ -1,14 +1,15 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.ControlClient;
-import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.StateVersion;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.manager.storage.DataDirectory;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

@@ -1,8 +1,8 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.LogBackoff;
+import io.wgfabric.agent.system.LogBackoff;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FeatureLevels;

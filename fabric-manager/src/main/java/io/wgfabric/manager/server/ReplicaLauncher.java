@@ -1,10 +1,13 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.storage.HostPort;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.jgroups.JGroupsLog;
 import java.net.InetAddress;

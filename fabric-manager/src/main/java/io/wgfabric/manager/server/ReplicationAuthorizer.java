@@ -1,10 +1,10 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.api.Address;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.log.ReplicatedLog;
 import java.net.InetAddress;

@@ -1,11 +1,12 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.api.Bytes;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.manager.SealingKeyRotation;
+import io.wgfabric.manager.storage.SealingKeyFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger;

@@ -2,6 +2,7 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.manager.storage.PassphraseProvider;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.function.Consumer;

@@ -1,9 +1,9 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.nat.StunCodec;
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Endpoint;
-import io.wgfabric.core.manager.RateLimiter;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.core.ratelimit.RateLimiter;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

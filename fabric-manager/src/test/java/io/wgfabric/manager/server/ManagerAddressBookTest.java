@@ -2,9 +2,10 @@ package io.wgfabric.manager.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.log.LogStatus;
-import io.wgfabric.manager.server.DataDirectory.ManagerAddresses;
+import io.wgfabric.manager.storage.DataDirectory.ManagerAddresses;
+import io.wgfabric.manager.storage.HostPort;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Set;

@@ -1,8 +1,8 @@
 package io.wgfabric.javalin.http;
 
-import io.wgfabric.core.manager.SourceAddresses;
-import io.wgfabric.manager.rest.FairConnectionLimiter;
+import io.wgfabric.core.ratelimit.SourceAddresses;
 import io.wgfabric.manager.rest.RestService;
+import io.wgfabric.manager.rest.watch.FairConnectionLimiter;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import io.javalin.config.JavalinState;
 import io.javalin.plugin.Plugin;
 import io.wgfabric.manager.EmbeddedManager;
 import io.wgfabric.manager.http.RequestHandler;
-import io.wgfabric.manager.rest.Problem;
+import io.wgfabric.manager.rest.routing.Problem;
 
 /**
  * A Javalin plugin that mounts an embedded manager in an application. It listens on the manager's port with TLS 1.3 and

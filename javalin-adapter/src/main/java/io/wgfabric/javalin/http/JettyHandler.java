@@ -3,7 +3,7 @@ package io.wgfabric.javalin.http;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.Problem;
+import io.wgfabric.manager.rest.routing.Problem;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package io.wgfabric.javalin.http;
 
-import io.wgfabric.core.manager.SourceAddresses;
+import io.wgfabric.core.ratelimit.SourceAddresses;
 import java.util.HashMap;
 import java.util.Map;
 

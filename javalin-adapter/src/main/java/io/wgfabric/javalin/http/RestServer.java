@@ -1,13 +1,13 @@
 package io.wgfabric.javalin.http;
 
-import io.wgfabric.manager.http.RestRequest;
 import io.javalin.Javalin;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.server.HttpFrontend;
 import io.wgfabric.manager.server.PortChecker;
-import io.wgfabric.manager.server.ServerSettings;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import javax.net.ssl.SSLContext;

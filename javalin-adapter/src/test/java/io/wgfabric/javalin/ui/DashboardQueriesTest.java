@@ -4,10 +4,10 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.Operator.AccessLevel;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;

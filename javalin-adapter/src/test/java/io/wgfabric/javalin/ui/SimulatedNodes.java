@@ -1,17 +1,17 @@
 package io.wgfabric.javalin.ui;
 
-import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.Role;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.node.PairReport;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.PairReport;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;

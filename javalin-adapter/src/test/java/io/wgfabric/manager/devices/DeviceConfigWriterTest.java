@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.wireguard.PrivateKey;
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.GatewaySettings;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Prefix;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -3,11 +3,11 @@ package io.wgfabric.manager.rest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.AccessPolicy;
-import io.wgfabric.api.AccessRule;
 import io.wgfabric.api.Command;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.Selector;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.Selector;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.List;

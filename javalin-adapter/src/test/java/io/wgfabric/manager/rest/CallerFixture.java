@@ -1,12 +1,12 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.api.Command;
-import io.wgfabric.api.ManagerServices;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Operator.AccessLevel;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.TokenId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.ManagerKey;
 import io.wgfabric.core.crypto.NodeIdentity;

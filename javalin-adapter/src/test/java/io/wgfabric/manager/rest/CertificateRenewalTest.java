@@ -4,14 +4,14 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.ClusterId;
 import io.wgfabric.api.Command.ApproveNode;
 import io.wgfabric.api.Command.QuarantineNode;
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.Command.RenewNode;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;

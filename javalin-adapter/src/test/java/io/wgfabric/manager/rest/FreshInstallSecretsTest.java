@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Bytes;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.InterfaceSlot;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.PassphraseCipher;
 import io.wgfabric.core.crypto.Sealer;

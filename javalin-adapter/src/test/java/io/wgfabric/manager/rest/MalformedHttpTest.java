@@ -1,11 +1,12 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.manager.http.RestRequest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.http.RestRequest;
+import io.wgfabric.manager.rest.routing.Problem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

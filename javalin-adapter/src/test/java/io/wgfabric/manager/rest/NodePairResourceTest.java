@@ -3,10 +3,10 @@ package io.wgfabric.manager.rest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Revision;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.node.PairReport;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.PairReport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

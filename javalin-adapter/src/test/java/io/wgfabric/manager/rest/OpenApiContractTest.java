@@ -4,11 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.node.PairReport;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.PairReport;
+import io.wgfabric.manager.rest.openapi.OpenApiGenerator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -16,28 +17,26 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /** Tests the OpenAPI document and the guarantees that it makes for all routes. */
 class OpenApiContractTest {
-    @SuppressWarnings("NullAway.Init")
-    private static TestManager manager;
+    private TestManager manager;
 
-    @SuppressWarnings("NullAway.Init")
-    private static OpenApiValidator openApi;
+    private OpenApiValidator openApi;
 
-    @BeforeAll
-    static void start() throws Exception {
+    @BeforeEach
+    void start() throws Exception {
         manager = TestManager.start();
         CallerFixture.registerManagerKey(manager);
         openApi = OpenApiValidator.of(manager);
     }
 
-    @AfterAll
-    static void stop() {
+    @AfterEach
+    void stop() {
         manager.close();
     }
 
@@ -178,7 +177,7 @@ class OpenApiContractTest {
     private record AuthorizedCaller(TestRestClient client, NodeId node) {}
 
     /** Returns a client that may use the route and a node that it may target. */
-    private static AuthorizedCaller authorizedCaller(String route) throws Exception {
+    private AuthorizedCaller authorizedCaller(String route) throws Exception {
         if (openApi.isForOperators(route)) {
             NodeId node = CallerFixture.newNode(manager);
             SampleRequests.prepare(route, node, manager);

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.rest.openapi.OpenApiGenerator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.wire.Heartbeat;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Operator.AccessLevel;
+import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.TlsContexts;
 import java.util.Locale;

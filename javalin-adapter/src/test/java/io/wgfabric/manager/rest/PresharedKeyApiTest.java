@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.wgfabric.api.Bytes;
 import io.wgfabric.api.Command.QuarantineNode;
-import io.wgfabric.api.Limits;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.PublicKey;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;

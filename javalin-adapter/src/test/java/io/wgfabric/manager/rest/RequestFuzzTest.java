@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.NodeId;
+import io.wgfabric.api.common.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.rest.routing.Problem;
 import java.net.http.HttpClient.Version;
 import tools.jackson.databind.JsonNode;
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.manager.rest.routing.Problem;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

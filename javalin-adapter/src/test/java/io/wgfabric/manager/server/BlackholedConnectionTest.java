@@ -3,10 +3,10 @@ package io.wgfabric.manager.server;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.agent.ControlClient;
-import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.NodeClientFactory;
-import io.wgfabric.api.Role;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.common.Role;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

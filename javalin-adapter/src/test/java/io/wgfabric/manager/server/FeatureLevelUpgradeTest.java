@@ -6,22 +6,23 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.Actor;
+import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.Cluster;
-import io.wgfabric.api.ManagerServices;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.cli.FabricCommand;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.replica.ReplicatedFabric;
-import io.wgfabric.core.state.CommandEnvelope;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
-import io.wgfabric.javalin.cli.FabricCommand;
+import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.jgroups.raft.PersistentState;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
+import io.wgfabric.manager.storage.DataDirectory;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -168,7 +169,7 @@ class FeatureLevelUpgradeTest {
             byte[] known = StateCodec.encode(new CommandEnvelope(
                     Instant.EPOCH,
                     Actor.system("newer"),
-                    new io.wgfabric.api.RequestId("newer"),
+                    new io.wgfabric.api.common.RequestId("newer"),
                     new InternalCommand.RaiseLevel(3)));
             byte[] unknown = new String(known, StandardCharsets.UTF_8)
                     .replace("raise-level/1", "fold-space/3")

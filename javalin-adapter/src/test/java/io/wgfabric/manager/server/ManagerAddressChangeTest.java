@@ -3,11 +3,14 @@ package io.wgfabric.manager.server;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.agent.ControlClient;
-import io.wgfabric.api.ManagerServices;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.Role;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.javalin.http.RestServer;
+import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.storage.HostPort;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -2,7 +2,8 @@ package io.wgfabric.manager.server;
 
 import static org.awaitility.Awaitility.await;
 
-import io.wgfabric.javalin.cli.FabricMain;
+import io.wgfabric.cli.FabricMain;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

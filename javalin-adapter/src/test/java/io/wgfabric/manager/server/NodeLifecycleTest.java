@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.ControlException;
+import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.Cluster;
+import io.wgfabric.cli.FabricCommand;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.state.FeatureLevels;
-import io.wgfabric.javalin.cli.FabricCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

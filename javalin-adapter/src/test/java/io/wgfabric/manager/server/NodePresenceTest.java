@@ -5,13 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.ControlClient;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.ManagerServices;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.Role;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.node.ManagerServices;
 import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.manager.storage.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,11 +4,15 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.manager.SealingKeyRotation;
+import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.PassphraseProvider;
+import io.wgfabric.manager.storage.SealingKeyFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -5,12 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.ControlClient;
-import io.wgfabric.agent.ControlException;
-import io.wgfabric.api.Role;
-import io.wgfabric.api.SigningKeyType;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.manager.storage.DataDirectory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

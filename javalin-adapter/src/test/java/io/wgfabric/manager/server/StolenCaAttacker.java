@@ -1,11 +1,11 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.ControlClient;
-import io.wgfabric.agent.ControlException;
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.Role;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
@@ -17,6 +17,8 @@ import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
+import io.wgfabric.manager.storage.PassphraseProvider;
+import io.wgfabric.manager.storage.SealingKeyFile;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.nat.StunClient;
 import io.wgfabric.agent.nat.StunCodec;
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Endpoint;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;

@@ -1,12 +1,13 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.Actor;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Role;
-import io.wgfabric.core.wire.CreateTokenRequest;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.javalin.http.RestServer;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;

@@ -2,16 +2,16 @@ package io.wgfabric.manager.server;
 
 import static org.awaitility.Awaitility.await;
 
-import io.wgfabric.agent.ControlClient;
-import io.wgfabric.agent.ControlException;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.VerifiedNetmapStore;
-import io.wgfabric.api.NodeId;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.Revision;
-import io.wgfabric.api.Role;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.agents;
 
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;

@@ -1,15 +1,15 @@
 package io.wgfabric.scale.agents;
 
-import io.wgfabric.agent.ControlClient;
-import io.wgfabric.agent.ControlException;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.agent.wireguard.PrivateKey;
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Node;
-import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.NodeKeys;
-import io.wgfabric.api.NodeName;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
@@ -125,7 +125,7 @@ public record JoinedNode(
         }
     }
 
-    private static io.wgfabric.api.PublicKey randomPublicKey() {
+    private static io.wgfabric.api.net.PublicKey randomPublicKey() {
         return PrivateKey.generate(RANDOM).publicKey();
     }
 

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.agents;
 
-import io.wgfabric.api.Revision;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.NetmapGapException;

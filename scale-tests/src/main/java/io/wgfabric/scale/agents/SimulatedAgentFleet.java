@@ -1,8 +1,8 @@
 package io.wgfabric.scale.agents;
 
-import io.wgfabric.agent.ControlClient;
-import io.wgfabric.agent.ControlException;
-import io.wgfabric.api.NodeEndpoints;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.scale.report.LatencySeries;
 import io.wgfabric.scale.report.LoadTestReport;

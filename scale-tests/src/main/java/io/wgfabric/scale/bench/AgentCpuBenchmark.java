@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.scale.agents.JoinedNode;
 import io.wgfabric.scale.agents.ResourceUsage;
 import io.wgfabric.scale.report.MarkdownTable;

@@ -1,6 +1,12 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.api.Address;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.scale.bench.member.BenchmarkCertificateAuthority;
+import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
+import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
+import io.wgfabric.scale.bench.member.EtcdClient;
+import io.wgfabric.scale.bench.member.MemberConfig;
+import io.wgfabric.scale.bench.member.UpstreamRaftMemberMain;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;

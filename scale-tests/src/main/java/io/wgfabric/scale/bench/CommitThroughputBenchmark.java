@@ -1,5 +1,7 @@
 package io.wgfabric.scale.bench;
 
+import io.wgfabric.scale.bench.member.FabricRaftMemberMain;
+import io.wgfabric.scale.bench.member.UpstreamRaftMemberMain;
 import java.util.List;
 
 /**

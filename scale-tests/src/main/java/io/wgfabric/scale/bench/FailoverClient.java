@@ -1,12 +1,12 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.agent.ControlClient;
-import io.wgfabric.agent.ControlException;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.agent.wireguard.PrivateKey;
-import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.NodeKeys;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.crypto.KeyPairs;
@@ -14,6 +14,7 @@ import io.wgfabric.core.crypto.PinnedTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.scale.bench.member.EtcdClient;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.NodeEndpoints;
-import io.wgfabric.api.NodeKeys;
-import io.wgfabric.api.PublicKey;
-import io.wgfabric.api.RequestId;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.wire.JoinRequest;

@@ -1,6 +1,9 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
+import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
+import io.wgfabric.scale.bench.member.MemberConfig;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import java.time.Duration;
 import java.util.List;

@@ -1,5 +1,9 @@
 package io.wgfabric.scale.bench;
 
+import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
+import io.wgfabric.scale.bench.member.EtcdClient;
+import io.wgfabric.scale.bench.member.MemberConfig;
+import io.wgfabric.scale.bench.member.WriteClient;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

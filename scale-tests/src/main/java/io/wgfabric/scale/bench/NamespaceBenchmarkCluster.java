@@ -1,5 +1,6 @@
 package io.wgfabric.scale.bench;
 
+import io.wgfabric.scale.bench.member.MemberConfig;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;

@@ -1,5 +1,6 @@
 package io.wgfabric.scale.bench;
 
+import io.wgfabric.scale.bench.member.FabricRaftMemberMain;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.api.Address;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.scale.report.MarkdownTable;

@@ -1,6 +1,10 @@
 package io.wgfabric.scale.bench;
 
 import io.etcd.jetcd.maintenance.StatusResponse;
+import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
+import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
+import io.wgfabric.scale.bench.member.EtcdClient;
+import io.wgfabric.scale.bench.member.MemberConfig;
 import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -1,10 +1,10 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.api.Actor;
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.Bytes;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.state.AuditChain;
+import io.wgfabric.core.state.model.AuditChain;
 import io.wgfabric.scale.chaos.HistoryRecorder.ExpectedAuditEntry;
 import io.wgfabric.simulation.cluster.FabricNode;
 import java.time.Duration;

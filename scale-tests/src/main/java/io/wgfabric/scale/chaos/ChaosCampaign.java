@@ -1,6 +1,6 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.simulation.cluster.FabricCluster;

@@ -1,7 +1,7 @@
 package io.wgfabric.scale.chaos;
 
-import io.wgfabric.api.Bytes;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.scale.chaos.HistoryRecorder.AdmittedNode;

@@ -2,8 +2,8 @@ package io.wgfabric.scale.agents;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.manager.server.NativeCrypto;
 import io.wgfabric.scale.report.LatencySeries;
 import io.wgfabric.scale.report.LoadTestReport;

@@ -3,9 +3,9 @@ package io.wgfabric.scale.agents;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.api.ClusterId;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.Revision;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.KeyPairs;

@@ -3,8 +3,8 @@ package io.wgfabric.scale.agents;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.ControlClient;
-import io.wgfabric.api.Role;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.NativeCrypto;
 import io.wgfabric.scale.report.LatencySeries;

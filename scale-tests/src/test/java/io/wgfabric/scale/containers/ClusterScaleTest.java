@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.scale.report.NodeEvent;
 import io.wgfabric.scale.report.ReachabilityMatrix;

@@ -2,7 +2,7 @@ package io.wgfabric.scale.dataplane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.NodePair;
 import io.wgfabric.scale.dataplane.UdpTrafficDriver.UdpFlow;
 import io.wgfabric.simulation.cluster.FabricCluster;

@@ -3,7 +3,7 @@ package io.wgfabric.scale.dataplane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.simulation.cluster.FabricCluster;

@@ -78,7 +78,8 @@ final class StageCoverageTest {
         Set<String> benchmarks = new TreeSet<>();
         for (Path file : list(ROOT.resolve("scale-tests/src/main/java/io/wgfabric/scale/bench"))) {
             // The other main classes in this package are servers and clients that the benchmarks start.
-            if (read(file).contains("void main(")
+            if (Files.isRegularFile(file)
+                    && read(file).contains("void main(")
                     && read(file).matches("(?s).*(BenchmarkRun\\.begin\\(|\\bMarkdownTable\\b).*")) {
                 benchmarks.add(name(file).replace(".java", ""));
             }

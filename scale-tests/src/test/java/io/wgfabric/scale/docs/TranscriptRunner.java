@@ -1,6 +1,6 @@
 package io.wgfabric.scale.docs;
 
-import io.wgfabric.api.Address;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.docs.HostTerminal.CommandOutput;
 import io.wgfabric.scale.docs.MarkdownTranscript.Entry;
 import io.wgfabric.simulation.cluster.JvmCommands;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.scale.nat.CoexistingSoftware;
+import io.wgfabric.scale.coexistence.CoexistingSoftware;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

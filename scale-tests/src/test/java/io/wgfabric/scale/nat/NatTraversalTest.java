@@ -5,7 +5,8 @@ import static io.wgfabric.simulation.netns.NatRouter.Mapping.INDEPENDENT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.wgfabric.api.Address;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.PingStats;

@@ -1,6 +1,7 @@
 package io.wgfabric.scale.nat;
 
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.netns.NamespaceHost;

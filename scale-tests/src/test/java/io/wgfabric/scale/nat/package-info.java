@@ -1,4 +1,4 @@
-/** End-to-end tests of network features, with real managers and agents in network namespaces. */
+/** End-to-end tests of NAT traversal. */
 @NullMarked
 package io.wgfabric.scale.nat;
 

@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.agent.ControlClient;
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Role;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.manager.server.ManagerClients;
 import io.wgfabric.simulation.containers.ContainerNetwork;

@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.manager.server.ServerSettings;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.manager.storage.ServerSettings;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.LocalMachine;

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.api.Address;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;
 import io.wgfabric.simulation.machine.TestMachine;

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.javalin.cli.FabricMain;
+import io.wgfabric.cli.FabricMain;
 import io.wgfabric.simulation.CdsTraining;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;

@@ -1,11 +1,11 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.manager.server.OperatorFile;
+import io.wgfabric.manager.storage.OperatorFile;
 import io.wgfabric.simulation.cluster.RestClient.Completion;
 import io.wgfabric.simulation.cluster.RestClient.Request;
 import io.wgfabric.simulation.cluster.RestClient.Response;

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.containers;
 
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.ParallelTasks;
 import io.wgfabric.simulation.machine.Shell;

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.lab;
 
-import io.wgfabric.javalin.cli.CommandProvider;
+import io.wgfabric.cli.CommandProvider;
 
 /** Registers the {@code lab} subcommand with the {@code fabric} CLI. */
 public final class LabCommandProvider implements CommandProvider {

@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.lab;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.javalin.cli.TextTable;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.LabException;
 import java.time.Duration;

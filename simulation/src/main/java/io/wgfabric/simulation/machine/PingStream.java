@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.machine;
 
-import io.wgfabric.api.Address;
+import io.wgfabric.api.net.Address;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

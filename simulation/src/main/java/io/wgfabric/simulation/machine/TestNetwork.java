@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.machine;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.netns;
 
-import io.wgfabric.api.Address;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.machine.Shell;

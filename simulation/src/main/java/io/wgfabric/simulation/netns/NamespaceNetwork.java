@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.netns;
 
-import io.wgfabric.api.Address;
-import io.wgfabric.api.Prefix;
-import io.wgfabric.api.Role;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.DebianPackages;
 import io.wgfabric.simulation.machine.LabException;
@@ -92,7 +92,7 @@ public final class NamespaceNetwork extends TestNetwork {
         return result.ok() ? Optional.empty() : Optional.of("cannot create network namespaces: " + result.reason());
     }
 
-    /** Creates a network that writes its logs to {@link #LOGS}. */
+    /** Creates a network that writes its logs to {@link #DEFAULT_LOG_DIRECTORY}. */
     public static NamespaceNetwork open(Topology topology) {
         return open(topology, DEFAULT_LOG_DIRECTORY, line -> {});
     }

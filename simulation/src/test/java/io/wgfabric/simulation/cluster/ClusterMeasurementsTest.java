@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.Address;
+import io.wgfabric.api.net.Address;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.wgfabric.simulation.netns;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.wgfabric.api.Address;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.NetworkInterfaceInfo;
 import java.util.List;
 import java.util.Optional;

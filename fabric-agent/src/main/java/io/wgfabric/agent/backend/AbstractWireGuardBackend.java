@@ -1,0 +1,390 @@
+package io.wgfabric.agent.backend;
+
+import io.wgfabric.agent.routing.Iproute2Client;
+import io.wgfabric.agent.routing.LinkMonitor;
+import io.wgfabric.agent.routing.LinkStateCache;
+import io.wgfabric.agent.routing.PolicyRoutingRules;
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.system.ProcessRunner;
+import io.wgfabric.agent.wireguard.ActualInterface;
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.InterfaceCounters;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.PeerConfig;
+import io.wgfabric.agent.wireguard.RouteConfig;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.api.net.PublicKey;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Base class of the kernel and userspace backends, which manages interfaces, addresses and routes with {@code ip} and
+ * verifies interface ownership.
+ */
+abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
+        permits KernelWireGuardBackend, UserspaceWireGuardBackend {
+    /**
+     * The largest request, in bytes, that one write is certain to deliver in full: a pipe holds 64 KiB, a Unix socket
+     * more. If this process is killed while writing a longer request, the reader may accept a truncated prefix as
+     * valid.
+     */
+    static final int MAX_REQUEST_BYTES = 48 << 10;
+
+    /**
+     * An upper bound on the encoded size of a change's keys, endpoint and keepalive, in either wire format. Each prefix
+     * adds {@link #PREFIX_BYTES}.
+     */
+    private static final int CHANGE_BYTES = 320;
+
+    private static final int PREFIX_BYTES = 64;
+
+    /** The interval between checks of the policy routing rules while the monitor is unavailable. */
+    private static final long ROUTING_POLL_NANOS = Duration.ofSeconds(5).toNanos();
+
+    private final List<String> names;
+    private final Iproute2Client iproute;
+    private final LinkMonitor monitor;
+    private final LinkStateCache cache;
+    private final PolicyRoutingRules rules;
+    private final Set<PublicKey> ownKeys;
+    private @Nullable AppliedRouting appliedRouting;
+
+    /** Whether the interfaces existed before this process, and so may have been created by an older agent. */
+    private boolean interfacesPreexisted = true;
+
+    /** The last applied route configuration, with the monitor's generation from before it was applied. */
+    private record AppliedRouting(RouteConfig config, long generation, long appliedNanos) {}
+
+    /**
+     * Creates a backend for the named interfaces.
+     *
+     * @param ownKeys every public key that this node has ever configured; an interface with any other key belongs to
+     *     another program
+     */
+    AbstractWireGuardBackend(
+            InterfaceNames names, ProcessRunner runner, Iproute2Client iproute, Set<PublicKey> ownKeys) {
+        this.names = List.of(names.main(), names.spare());
+        this.iproute = iproute;
+        monitor = new LinkMonitor(runner, this.names);
+        cache = new LinkStateCache(iproute, monitor, this.names);
+        rules = new PolicyRoutingRules(runner, this.names);
+        this.ownKeys = new HashSet<>(ownKeys);
+    }
+
+    /**
+     * Reads the WireGuard state of an existing interface.
+     *
+     * @param peerFilter the keys of the peers to include; null for all
+     */
+    abstract WireGuardState readState(String name, @Nullable Set<PublicKey> peerFilter);
+
+    /** Reads the key and listen port of an existing interface, without its peers. */
+    final WireGuardState readState(String name) {
+        return readState(name, Set.of());
+    }
+
+    /** Creates an interface that does not exist yet. */
+    abstract void create(String name);
+
+    /** Throws if the interface could not be created. Does nothing by default. */
+    void requireCreatable(String name) {}
+
+    final void requireCreatable() {
+        Set<String> existing = cache.getLast().keySet();
+        names.stream().filter(name -> !existing.contains(name)).forEach(this::requireCreatable);
+    }
+
+    /** Deletes an existing interface. */
+    abstract void delete(String name);
+
+    /** Cleans up after an interface that no longer exists. */
+    abstract void cleanUp(String name);
+
+    /** Waits until WireGuard has noticed that the link is up. */
+    abstract void awaitUp(String name);
+
+    /** Binds the listen port; returns false if it is in use. */
+    abstract boolean bind(String name, int port);
+
+    /** Sets the private key and replaces all peers. */
+    abstract void reset(String name, NetworkChange.SetPrivateKey change);
+
+    /** Applies peer changes in as few transactions as possible. */
+    abstract void changePeers(String name, List<NetworkChange.PeerChange> changes);
+
+    @Override
+    public final ActualNetwork read() {
+        return read(cache.get(), null);
+    }
+
+    @Override
+    public final ActualNetwork read(Set<PublicKey> peers) {
+        return read(cache.get(), peers);
+    }
+
+    @Override
+    public final Optional<InterfaceCounters> counters() {
+        return monitor.routingGeneration() == LinkMonitor.UNAVAILABLE
+                ? Optional.empty()
+                : InterfaceCounters.read(names.get(ActualNetwork.MAIN));
+    }
+
+    /** Seeds the cache with freshly read interface state. Throws if an interface belongs to another program. */
+    final void initialize(Map<String, Iproute2Client.LinkSnapshot> snapshots) {
+        var unused = read(snapshots, Set.of());
+        cache.seed(snapshots);
+        interfacesPreexisted = !snapshots.isEmpty();
+    }
+
+    private ActualNetwork read(Map<String, Iproute2Client.LinkSnapshot> snapshot, @Nullable Set<PublicKey> peerFilter) {
+        String main = names.get(ActualNetwork.MAIN);
+        String spare = names.get(ActualNetwork.SPARE);
+        return new ActualNetwork(
+                read(main, snapshot.get(main), peerFilter), read(spare, snapshot.get(spare), peerFilter));
+    }
+
+    private ActualInterface read(
+            String name, Iproute2Client.@Nullable LinkSnapshot snapshot, @Nullable Set<PublicKey> peerFilter) {
+        if (snapshot == null) {
+            return ActualInterface.absent();
+        }
+        WireGuardState state;
+        try {
+            state = readState(name, peerFilter);
+        } catch (NetworkConfigException e) {
+            // The interface may have disappeared because its userspace process was killed.
+            cache.invalidate();
+            if (iproute.find(name) == null) {
+                return ActualInterface.absent();
+            }
+            throw e;
+        }
+        requireOwned(name, state);
+        Iproute2Client.LinkState link = snapshot.link();
+        return new ActualInterface(
+                true,
+                link.up(),
+                link.mtu(),
+                state.publicKey(),
+                state.listenPort(),
+                link.addresses(),
+                state.peers(),
+                snapshot.routes());
+    }
+
+    private void requireOwned(String name, WireGuardState state) {
+        PublicKey key = state.publicKey();
+        if (key != null && !ownKeys.contains(key)) {
+            throw new NetworkConfigException("interface " + name + " does not belong to this node (its public key is "
+                    + key + "): delete it, or use a different interface name for this node");
+        }
+    }
+
+    @Override
+    public final void apply(List<NetworkChange> changes) {
+        try {
+            applyChanges(changes);
+        } finally {
+            if (!changes.stream().allMatch(NetworkChange.PeerChange.class::isInstance)) {
+                cache.invalidate();
+            }
+        }
+    }
+
+    private void applyChanges(List<NetworkChange> changes) {
+        LinkChangeApplier applier = new LinkChangeApplier();
+        int index = 0;
+        while (index < changes.size()) {
+            NetworkChange change = changes.get(index);
+            String name = names.get(change.slot());
+            List<NetworkChange.LinkChange> settings = consecutiveLinkSettings(changes, index);
+            if (settings.size() > 1 && iproute.applyBatch(name, settings)) {
+                index += settings.size();
+            } else if (change instanceof NetworkChange.LinkChange link) {
+                link.accept(applier);
+                index++;
+            } else if (change instanceof NetworkChange.PeerChange) {
+                List<NetworkChange.PeerChange> batch = nextBatch(changes, index, NetworkChange.PeerChange.class);
+                changePeers(name, batch);
+                index += batch.size();
+            } else {
+                List<NetworkChange.RouteChange> batch = nextBatch(changes, index, NetworkChange.RouteChange.class);
+                iproute.changeRoutes(names, batch);
+                index += batch.size();
+            }
+        }
+    }
+
+    /** Returns the consecutive address and MTU changes for one interface, beginning at {@code start}. */
+    private static List<NetworkChange.LinkChange> consecutiveLinkSettings(List<NetworkChange> changes, int start) {
+        int slot = changes.get(start).slot();
+        return changes.subList(start, changes.size()).stream()
+                .takeWhile(change -> change.slot() == slot
+                        && (change instanceof NetworkChange.AddAddress || change instanceof NetworkChange.SetMtu))
+                .map(NetworkChange.LinkChange.class::cast)
+                .toList();
+    }
+
+    /**
+     * Returns the consecutive changes of one type that fit into a request, beginning at {@code start}. Peer changes
+     * must also be for the same interface.
+     */
+    static <T extends NetworkChange> List<T> nextBatch(List<NetworkChange> changes, int start, Class<T> type) {
+        int slot = changes.get(start).slot();
+        List<T> batch = new ArrayList<>();
+        int bytes = 0;
+        for (NetworkChange change : changes.subList(start, changes.size())) {
+            bytes += estimateBytes(change);
+            boolean full = !batch.isEmpty() && bytes > MAX_REQUEST_BYTES;
+            boolean otherSlot = change instanceof NetworkChange.PeerChange && change.slot() != slot;
+            if (full || otherSlot || !type.isInstance(change)) {
+                break;
+            }
+            batch.add(type.cast(change));
+        }
+        return batch;
+    }
+
+    private static int estimateBytes(NetworkChange change) {
+        int prefixes = 1;
+        if (change instanceof NetworkChange.AddPeer add) {
+            prefixes = add.peer().allowedIps().size();
+        } else if (change instanceof NetworkChange.AddAllowedIps add) {
+            prefixes = add.allowedIps().size();
+        } else if (change instanceof NetworkChange.ReplaceAllowedIps replace) {
+            prefixes = replace.allowedIps().size();
+        }
+        return CHANGE_BYTES + PREFIX_BYTES * prefixes;
+    }
+
+    @Override
+    public final void applyRouting(RouteConfig config) {
+        long generation = monitor.routingGeneration();
+        AppliedRouting last = appliedRouting;
+        long now = System.nanoTime();
+        long maxAge = generation == LinkMonitor.UNAVAILABLE ? ROUTING_POLL_NANOS : LinkStateCache.MAX_AGE_NANOS;
+        if (last != null
+                && last.config().equals(config)
+                && last.generation() == generation
+                && now - last.appliedNanos() < maxAge) {
+            return;
+        }
+        // If applying the rules fails, retry after a short delay rather than in every reconcile pass.
+        appliedRouting = new AppliedRouting(config, generation, now - maxAge + ROUTING_POLL_NANOS);
+        if (rules.apply(config) && interfacesPreexisted) {
+            iproute.clearMainTable(names);
+        }
+        appliedRouting = new AppliedRouting(config, generation, now);
+    }
+
+    @Override
+    public final void onChange(Runnable listener) {
+        monitor.onChange(listener);
+    }
+
+    @Override
+    public final void release() {
+        cache.stop();
+    }
+
+    @Override
+    public final void tearDown() {
+        cache.invalidate();
+        for (String name : List.of(names.get(ActualNetwork.SPARE), names.get(ActualNetwork.MAIN))) {
+            if (read(name, iproute.query(List.of(name)).get(name), Set.of()).exists()) {
+                delete(name);
+            } else {
+                cleanUp(name);
+            }
+        }
+        cache.invalidate();
+    }
+
+    private final class LinkChangeApplier implements NetworkChange.LinkVisitor {
+        @Override
+        public void createInterface(NetworkChange.CreateInterface change) {
+            create(names.get(change.slot()));
+        }
+
+        @Override
+        public void addAddress(NetworkChange.AddAddress change) {
+            iproute.addAddress(names.get(change.slot()), change.address());
+        }
+
+        @Override
+        public void removeAddress(NetworkChange.RemoveAddress change) {
+            iproute.removeAddress(names.get(change.slot()), change.address());
+        }
+
+        @Override
+        public void setMtu(NetworkChange.SetMtu change) {
+            iproute.setMtu(names.get(change.slot()), change.mtu());
+        }
+
+        @Override
+        public void bringUp(NetworkChange.BringUp change) {
+            String name = names.get(change.slot());
+            iproute.setLooseRpFilter(name);
+            ProcessRunner.Result result = iproute.bringUp(name);
+            if (!result.isSuccess() && result.stderr().contains("Address already in use")) {
+                throw portInUse(name, readState(name).listenPort());
+            }
+            Iproute2Client.checkSuccess(result, "cannot bring up interface " + name);
+            awaitUp(name);
+        }
+
+        /**
+         * Binds the listen port. If it is in use, a newly created interface (one without a key) is deleted, and an
+         * existing interface reverts to its previous port.
+         */
+        @Override
+        public void setListenPort(NetworkChange.SetListenPort change) {
+            String name = names.get(change.slot());
+            WireGuardState before = readState(name);
+            if (bind(name, change.port())) {
+                return;
+            }
+            if (before.publicKey() == null) {
+                delete(name);
+            } else if (before.listenPort() != 0) {
+                bind(name, before.listenPort());
+            }
+            throw portInUse(name, change.port());
+        }
+
+        private NetworkConfigException portInUse(String name, int port) {
+            return new NetworkConfigException("interface " + name + " cannot listen on UDP port " + port
+                    + ": port is in use; stop the program that uses it, or choose a different port for this node");
+        }
+
+        /**
+         * Sets the private key together with as many peers as fit into one request, then adds the remaining peers.
+         * After a crash in between, the restarted agent adds them.
+         */
+        @Override
+        public void setPrivateKey(NetworkChange.SetPrivateKey change) {
+            ownKeys.add(change.key().publicKey());
+            List<NetworkChange> peers = new ArrayList<>();
+            change.peers().forEach(peer -> peers.add(new NetworkChange.AddPeer(change.slot(), peer)));
+            int firstBatchSize = peers.isEmpty()
+                    ? 0
+                    : nextBatch(peers, 0, NetworkChange.PeerChange.class).size();
+            List<PeerConfig> initialPeers = change.peers().subList(0, firstBatchSize);
+            reset(
+                    names.get(change.slot()),
+                    new NetworkChange.SetPrivateKey(change.slot(), change.key(), change.listenPort(), initialPeers));
+            apply(peers.subList(firstBatchSize, peers.size()));
+        }
+
+        @Override
+        public void deleteInterface(NetworkChange.DeleteInterface change) {
+            delete(names.get(change.slot()));
+        }
+    }
+}

@@ -1,0 +1,327 @@
+package io.wgfabric.agent.backend;
+
+import io.wgfabric.agent.system.SecretBuffer;
+import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.PeerConfig;
+import io.wgfabric.agent.wireguard.PresharedKey;
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes and parses messages of userspace WireGuard's configuration protocol, UAPI (wireguard.com/xplatform). As a
+ * visitor, it encodes peer changes into one transaction.
+ */
+final class UapiCodec implements NetworkChange.PeerVisitor {
+    private static final HexFormat HEX = HexFormat.of();
+    private static final byte[] PRIVATE_KEY = ascii("private_key=");
+    private static final byte[] PEER = "\npublic_key=".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] PRESHARED_KEY = ascii("\npreshared_key=");
+
+    private static final String ERRNO = "errno=";
+
+    /** The maximum length of the errno line and the terminating empty line. */
+    private static final int ERRNO_BYTES = 32;
+
+    /** The maximum request size in bytes, which exceeds the batch size of {@link AbstractWireGuardBackend}. */
+    private static final int MAX_BYTES = 1 << 20;
+
+    private final SecretBuffer request = new SecretBuffer(MAX_BYTES).append("set=1\n");
+
+    static byte[] encodePeerChanges(List<NetworkChange.PeerChange> changes) {
+        UapiCodec codec = new UapiCodec();
+        changes.forEach(change -> change.accept(codec));
+        return codec.request.append("\n").drainOrThrow();
+    }
+
+    static byte[] encodeListenPort(int port) {
+        return ascii("set=1\nlisten_port=" + port + "\n\n");
+    }
+
+    /**
+     * Returns the request that sets a private key and replaces all peers. The old peers are removed first, so an
+     * interrupted transaction leaves either the old key or no peer with a stale handshake.
+     */
+    static byte[] encodeReset(PrivateKey key, List<PeerConfig> peers) {
+        UapiCodec codec = new UapiCodec();
+        codec.appendLine("replace_peers", true);
+        codec.request.append("private_key=").appendAndWipe(key.secretHex()).append("\n");
+        peers.forEach(codec::appendPeer);
+        return codec.request.append("\n").drainOrThrow();
+    }
+
+    private static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    private void appendLine(String name, Object value) {
+        request.append(name + '=' + value + '\n');
+    }
+
+    private void selectExistingPeer(PublicKey key) {
+        appendLine("public_key", HEX.formatHex(key.bytes()));
+        appendLine("update_only", true);
+    }
+
+    private void appendPresharedKey(PresharedKey key) {
+        request.append("preshared_key=").appendAndWipe(key.secretHex()).append("\n");
+    }
+
+    private void appendPeer(PeerConfig peer) {
+        appendLine("public_key", HEX.formatHex(peer.key().bytes()));
+        if (!peer.presharedKey().isNone()) {
+            appendPresharedKey(peer.presharedKey());
+        }
+        if (peer.endpoint() != null) {
+            appendLine("endpoint", peer.endpoint());
+        }
+        if (peer.keepaliveSeconds() > 0) {
+            appendLine("persistent_keepalive_interval", peer.keepaliveSeconds());
+        }
+        peer.allowedIps().forEach(prefix -> appendLine("allowed_ip", prefix));
+    }
+
+    @Override
+    public void addPeer(NetworkChange.AddPeer change) {
+        appendPeer(change.peer());
+    }
+
+    @Override
+    public void addAllowedIps(NetworkChange.AddAllowedIps change) {
+        selectExistingPeer(change.key());
+        change.added().forEach(prefix -> appendLine("allowed_ip", prefix));
+    }
+
+    @Override
+    public void replaceAllowedIps(NetworkChange.ReplaceAllowedIps change) {
+        selectExistingPeer(change.key());
+        appendLine("replace_allowed_ips", true);
+        change.allowedIps().forEach(prefix -> appendLine("allowed_ip", prefix));
+    }
+
+    @Override
+    public void setEndpoint(NetworkChange.SetEndpoint change) {
+        selectExistingPeer(change.key());
+        appendLine("endpoint", change.endpoint());
+    }
+
+    @Override
+    public void setKeepalive(NetworkChange.SetKeepalive change) {
+        selectExistingPeer(change.key());
+        appendLine("persistent_keepalive_interval", change.seconds());
+    }
+
+    @Override
+    public void setPresharedKey(NetworkChange.SetPresharedKey change) {
+        selectExistingPeer(change.key());
+        appendPresharedKey(change.presharedKey());
+    }
+
+    @Override
+    public void removePeer(NetworkChange.RemovePeer change) {
+        selectExistingPeer(change.key());
+        appendLine("remove", true);
+    }
+
+    /**
+     * Returns the {@code errno=} value that ends a response: 0 on success, the system's error number on failure, or -1
+     * if the response is truncated.
+     */
+    static int errno(byte[] response) {
+        int from = Math.max(0, response.length - ERRNO_BYTES);
+        String end = new String(response, from, response.length - from, StandardCharsets.US_ASCII);
+        int start = end.lastIndexOf(ERRNO);
+        return start < 0
+                ? -1
+                : Math.abs(
+                        Integer.parseInt(end.substring(start + ERRNO.length()).trim()));
+    }
+
+    /**
+     * Parses the response to a {@code get} request and overwrites all secrets in it.
+     *
+     * @param derivePublicKey derives the public key from the private key bytes, which it must not retain
+     */
+    static WireGuardState parse(byte[] response, Function<byte[], PublicKey> derivePublicKey) {
+        PublicKey publicKey = extractPublicKey(response, derivePublicKey);
+        List<PresharedKey> psks = extractPresharedKeys(response);
+        int port = 0;
+        Map<PublicKey, ActualPeer> peers = new HashMap<>();
+        PeerBuilder peer = null;
+        for (String line :
+                new String(response, StandardCharsets.US_ASCII).lines().toList()) {
+            int equals = line.indexOf('=');
+            String name = equals < 0 ? line : line.substring(0, equals);
+            String value = line.substring(equals + 1);
+            if (name.equals("public_key")) {
+                if (peer != null) {
+                    peers.put(peer.key, peer.toPeer());
+                }
+                peer = new PeerBuilder(PublicKey.of(HEX.parseHex(value)));
+            } else if (name.equals("listen_port")) {
+                port = Integer.parseInt(value);
+            } else if (peer != null) {
+                peer.read(name, value, psks);
+            }
+        }
+        if (peer != null) {
+            peers.put(peer.key, peer.toPeer());
+        }
+        return new WireGuardState(publicKey, port, peers);
+    }
+
+    private static @Nullable PublicKey extractPublicKey(byte[] response, Function<byte[], PublicKey> derivePublicKey) {
+        int digits = 2 * PrivateKey.BYTES;
+        int start = PRIVATE_KEY.length;
+        boolean present = response.length >= start + digits
+                && Arrays.equals(response, 0, start, PRIVATE_KEY, 0, PRIVATE_KEY.length);
+        if (!present) {
+            return null;
+        }
+        byte[] secret = new byte[PrivateKey.BYTES];
+        int anyBitSet = 0;
+        for (int i = 0; i < secret.length; i++) {
+            secret[i] = (byte) (Character.digit(response[start + 2 * i], 16) << 4
+                    | Character.digit(response[start + 2 * i + 1], 16));
+            anyBitSet |= secret[i];
+        }
+        Arrays.fill(response, start, start + digits, (byte) '0');
+        try {
+            return anyBitSet == 0 ? null : derivePublicKey.apply(secret);
+        } finally {
+            Arrays.fill(secret, (byte) 0);
+        }
+    }
+
+    /** Returns a copy of the response with only the given peers, and zeroes the original. */
+    static byte[] filterPeers(byte[] response, Set<PublicKey> keys) {
+        Set<ByteBuffer> hexKeys = new HashSet<>();
+        keys.forEach(
+                key -> hexKeys.add(ByteBuffer.wrap(HEX.formatHex(key.bytes()).getBytes(StandardCharsets.US_ASCII))));
+        SecretBuffer filtered = new SecretBuffer(response.length);
+        int digits = 2 * PublicKey.BYTES;
+        int from = 0;
+        boolean include = true;
+        for (int pos = 0; pos + PEER.length + digits < response.length; pos++) {
+            if (response[pos] == '\n'
+                    && response[pos + 2] == PEER[2]
+                    && Arrays.equals(response, pos, pos + PEER.length, PEER, 0, PEER.length)) {
+                filtered.append(response, from, include ? pos - from : 0);
+                from = pos;
+                include = hexKeys.contains(ByteBuffer.wrap(response, pos + PEER.length, digits));
+                pos += PEER.length + digits - 1;
+            }
+        }
+        filtered.append(response, from, include ? response.length - from : 1);
+        Arrays.fill(response, (byte) 0);
+        return Objects.requireNonNull(filtered.drain());
+    }
+
+    /**
+     * Extracts the PSKs from a response and replaces each with its list index, so that no secret ends up in a string.
+     */
+    private static List<PresharedKey> extractPresharedKeys(byte[] response) {
+        int digits = 2 * PresharedKey.BYTES;
+        List<PresharedKey> keys = new ArrayList<>();
+        for (int pos = 0; pos + PRESHARED_KEY.length + digits < response.length; pos++) {
+            int start = pos + PRESHARED_KEY.length;
+            if (response[pos] == '\n'
+                    && response[start + digits] == '\n'
+                    && Arrays.equals(response, pos, start, PRESHARED_KEY, 0, PRESHARED_KEY.length)) {
+                keys.add(PresharedKey.fromHex(response, start));
+                overwrite(response, start, digits, keys.size() - 1);
+                pos = start + digits - 1;
+            }
+        }
+        return keys;
+    }
+
+    /** Overwrites a secret with a zero-padded number. */
+    static void overwrite(byte[] text, int start, int length, int number) {
+        int remaining = number;
+        for (int pos = start + length - 1; pos >= start; pos--) {
+            text[pos] = (byte) ('0' + remaining % 10);
+            remaining /= 10;
+        }
+    }
+
+    /** Parses an endpoint as printed by WireGuard, dropping any link-local zone. Returns null if there is none. */
+    static @Nullable Endpoint parseEndpoint(String text) {
+        int zone = text.indexOf('%');
+        int end = text.indexOf(']');
+        String plain = zone > 0 && end > zone ? text.substring(0, zone) + text.substring(end) : text;
+        return plain.equals("(none)") ? null : Endpoint.parse(plain);
+    }
+
+    static Prefix parsePrefix(String text) {
+        return text.indexOf('/') < 0 ? Address.parse(text).toPrefix() : Prefix.parse(text);
+    }
+
+    /** Accumulates the UAPI lines of one peer. */
+    private static final class PeerBuilder {
+        private final PublicKey key;
+        private final Set<Prefix> allowedIps = new TreeSet<>();
+        private @Nullable Endpoint endpoint;
+        private int keepaliveSeconds;
+        private PresharedKey presharedKey = PresharedKey.NONE;
+        private long handshakeSeconds;
+        private long handshakeNanos;
+        private long receivedBytes;
+        private long sentBytes;
+
+        PeerBuilder(PublicKey key) {
+            this.key = key;
+        }
+
+        /**
+         * Applies one key-value line to the peer.
+         *
+         * @param psks the PSKs, by the index that replaced each of them
+         */
+        void read(String name, String value, List<PresharedKey> psks) {
+            switch (name) {
+                case "allowed_ip" -> allowedIps.add(parsePrefix(value));
+                case "endpoint" -> endpoint = parseEndpoint(value);
+                case "persistent_keepalive_interval" -> keepaliveSeconds = Integer.parseInt(value);
+                case "last_handshake_time_sec" -> handshakeSeconds = Long.parseLong(value);
+                case "last_handshake_time_nsec" -> handshakeNanos = Long.parseLong(value);
+                case "rx_bytes" -> receivedBytes = Long.parseLong(value);
+                case "tx_bytes" -> sentBytes = Long.parseLong(value);
+                case "preshared_key" -> {
+                    if (value.length() == 2 * PresharedKey.BYTES) {
+                        presharedKey = psks.get(Integer.parseInt(value));
+                    }
+                }
+                default -> {
+                    // Ignore the protocol version and unknown keys.
+                }
+            }
+        }
+
+        ActualPeer toPeer() {
+            Instant handshake = handshakeSeconds == 0 && handshakeNanos == 0
+                    ? null
+                    : Instant.ofEpochSecond(handshakeSeconds, handshakeNanos);
+            return new ActualPeer(
+                    allowedIps, endpoint, keepaliveSeconds, handshake, receivedBytes, sentBytes, presharedKey);
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package io.wgfabric.agent.client;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The manager addresses ({@code HOST:PORT}) that a {@link ControlClient} tries, ordered so that the last one to respond
+ * comes first. Thread-safe.
+ */
+final class ManagerAddressList {
+    /** How long an overlay address stays preferred before the underlay addresses are tried first again. */
+    private static final Duration OVERLAY_PREFERENCE_TTL = Duration.ofMinutes(1);
+
+    private volatile List<String> underlay;
+
+    /** The managers' overlay addresses, used when no underlay address responds, such as after an address change. */
+    private volatile List<String> overlay = List.of();
+
+    /** The overlay address that last responded, and when it became preferred. */
+    private volatile @Nullable OverlayPreference overlayPreference;
+
+    private record OverlayPreference(String manager, long sinceNanos) {
+        boolean isExpired() {
+            return System.nanoTime() - sinceNanos > OVERLAY_PREFERENCE_TTL.toNanos();
+        }
+    }
+
+    /** @param managers must not be empty */
+    ManagerAddressList(List<String> managers) {
+        if (managers.isEmpty()) {
+            throw new IllegalArgumentException("no manager addresses are configured");
+        }
+        underlay = List.copyOf(managers);
+    }
+
+    /** Returns the underlay addresses, with the preferred one first. */
+    List<String> underlay() {
+        return underlay;
+    }
+
+    /** Replaces the underlay addresses and keeps the preferred one first. Ignores an empty list. */
+    synchronized void setUnderlay(List<String> managers) {
+        if (!managers.isEmpty() && !managers.equals(underlay)) {
+            String preferred = underlay.get(0);
+            underlay = List.copyOf(managers);
+            prefer(preferred);
+        }
+    }
+
+    /** Sets the overlay addresses. The order is kept if they are unchanged, so a demoted one stays last. */
+    synchronized void setOverlay(List<String> managers) {
+        if (!Set.copyOf(managers).equals(Set.copyOf(overlay))) {
+            overlay = List.copyOf(managers);
+        }
+    }
+
+    /** Returns all addresses in the order in which to try them. */
+    List<String> inOrder() {
+        List<String> overlayAddresses = overlay;
+        if (overlayAddresses.isEmpty()) {
+            return underlay;
+        }
+        Set<String> ordered = new LinkedHashSet<>();
+        OverlayPreference preference = overlayPreference;
+        if (preference != null && overlayAddresses.contains(preference.manager()) && !preference.isExpired()) {
+            ordered.add(preference.manager());
+        }
+        ordered.addAll(underlay);
+        ordered.addAll(overlayAddresses);
+        return List.copyOf(ordered);
+    }
+
+    /** Moves a manager that has responded to the front of the list. */
+    synchronized void prefer(String manager) {
+        OverlayPreference preference = overlayPreference;
+        if (!underlay.contains(manager)) {
+            if (preference == null || !preference.manager().equals(manager) || preference.isExpired()) {
+                overlayPreference = new OverlayPreference(manager, System.nanoTime());
+            }
+            return;
+        }
+        overlayPreference = null;
+        if (!underlay.get(0).equals(manager)) {
+            List<String> reordered = new ArrayList<>(underlay);
+            reordered.remove(manager);
+            reordered.add(0, manager);
+            underlay = List.copyOf(reordered);
+        }
+    }
+
+    /** Moves a manager to the end of the list. */
+    synchronized void demote(String manager) {
+        OverlayPreference preference = overlayPreference;
+        if (preference != null && preference.manager().equals(manager)) {
+            overlayPreference = null;
+        }
+        underlay = moveToEnd(underlay, manager);
+        overlay = moveToEnd(overlay, manager);
+    }
+
+    private static List<String> moveToEnd(List<String> addresses, String address) {
+        List<String> reordered = new ArrayList<>(addresses);
+        if (reordered.remove(address)) {
+            reordered.add(address);
+        }
+        return List.copyOf(reordered);
+    }
+}

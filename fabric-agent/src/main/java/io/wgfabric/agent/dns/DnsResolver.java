@@ -1,0 +1,187 @@
+package io.wgfabric.agent.dns;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.DClass;
+import org.xbill.DNS.Flags;
+import org.xbill.DNS.Message;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.OPTRecord;
+import org.xbill.DNS.Opcode;
+import org.xbill.DNS.Rcode;
+import org.xbill.DNS.Record;
+import org.xbill.DNS.Section;
+import org.xbill.DNS.SimpleResolver;
+import org.xbill.DNS.Type;
+
+/**
+ * Resolves DNS queries (RFC 1035 section 4). The local host and devices can resolve cluster names and, through upstream
+ * servers, other names. Other nodes can resolve only cluster names. Thread-safe and non-blocking.
+ */
+final class DnsResolver {
+    private static final byte[] NO_RESPONSE = {};
+
+    /** The maximum UDP response size for a client without EDNS (RFC 6891). */
+    private static final int MAX_NON_EDNS_BYTES = 512;
+
+    private static final int MAX_IN_FLIGHT = 256;
+    private static final int MAX_CACHE_ENTRIES = 2_048;
+    private static final Duration HUB_TIMEOUT = Duration.ofMillis(600);
+    private static final Duration UPSTREAM_TIMEOUT = Duration.ofSeconds(2);
+
+    private final Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT);
+
+    /**
+     * The last hub response to each query, served stale while no hub responds (RFC 8767). The oldest entry is evicted
+     * first.
+     */
+    private final Map<Record, Message> staleCache = new LinkedHashMap<>();
+
+    private @Nullable Netmap zoneNetmap;
+    private @Nullable DnsZone zone;
+
+    /** The server that failed most recently, which is tried last. */
+    private volatile @Nullable Endpoint lastFailed;
+
+    /** Builds the zone lazily, so that a netmap change costs nothing until the next query. */
+    @SuppressWarnings("ReferenceEquality")
+    private synchronized DnsZone zone(Netmap netmap) {
+        if (zone == null || zoneNetmap != netmap) {
+            zone = new DnsZone(netmap);
+            zoneNetmap = netmap;
+        }
+        return zone;
+    }
+
+    /**
+     * Returns the response to a message, or an empty array for an unknown client or an invalid query.
+     *
+     * @param from the client address, or null for the local host
+     * @param tcp whether the query arrived over TCP, so that the response is not truncated
+     */
+    CompletableFuture<byte[]> handle(byte[] bytes, DnsServer.DnsConfig config, @Nullable Address from, boolean tcp) {
+        DnsZone localZone = zone(config.netmap());
+        Member requester = from == null ? null : localZone.nodeAt(from);
+        Message query = from != null && requester == null ? null : parseQuery(bytes);
+        if (query == null) {
+            return completedFuture(NO_RESPONSE);
+        }
+        OPTRecord edns = query.getOPT();
+        int maxUdpBytes = edns == null
+                ? MAX_NON_EDNS_BYTES
+                : Math.max(MAX_NON_EDNS_BYTES, Math.min(edns.getPayloadSize(), DnsServer.MAX_BYTES));
+        return resolve(query, localZone, requester, config.upstreams()).thenApply(response -> {
+            response.getHeader().setID(query.getHeader().getID());
+            return response.toWire(tcp ? Message.MAXLENGTH : maxUdpBytes);
+        });
+    }
+
+    private static @Nullable Message parseQuery(byte[] bytes) {
+        try {
+            Message query = new Message(bytes);
+            boolean isQuery =
+                    !query.getHeader().getFlag(Flags.QR) && query.getHeader().getOpcode() == Opcode.QUERY;
+            return isQuery && query.getSection(Section.QUESTION).size() == 1 ? query : null;
+        } catch (IOException | RuntimeException e) {
+            return null;
+        }
+    }
+
+    private CompletableFuture<Message> resolve(
+            Message query, DnsZone localZone, @Nullable Member requester, List<Endpoint> fallbackServers) {
+        Record question = query.getQuestion();
+        Name name = question.getName();
+        if (question.getDClass() != DClass.IN || question.getType() == Type.AXFR || question.getType() == Type.IXFR) {
+            return completedFuture(reply(query, Rcode.REFUSED, List.of()));
+        }
+        List<Record> records = localZone.find(name, question.getType(), requester);
+        boolean recursive = requester == null || requester.isDevice();
+        List<Endpoint> upstream = recursive ? localZone.upstream(name) : List.of();
+        if (records != null) {
+            return completedFuture(reply(query, Rcode.NOERROR, records));
+        }
+        // Do not forward a single label: the host's resolver would find it in the hosts file, even for a node hidden
+        // from the client.
+        boolean singleLabel = requester != null && requester.isDevice() && name.labels() == 2;
+        if (!localZone.owns(name) && !singleLabel) {
+            List<Endpoint> servers = upstream.isEmpty() && recursive ? fallbackServers : upstream;
+            return servers.isEmpty()
+                    ? completedFuture(reply(query, Rcode.REFUSED, List.of()))
+                    : forward(query, servers, UPSTREAM_TIMEOUT);
+        }
+        CompletableFuture<Message> local = requester != null || localZone.hubs().isEmpty()
+                ? completedFuture(reply(query, Rcode.NXDOMAIN, List.of()))
+                : forward(query, localZone.hubs(), HUB_TIMEOUT)
+                        .thenApply(response -> cacheOrServeStale(query, response));
+        return local.thenCompose(response -> response.getRcode() == Rcode.NOERROR || upstream.isEmpty()
+                ? completedFuture(response)
+                : forward(query, upstream, UPSTREAM_TIMEOUT));
+    }
+
+    private synchronized Message cacheOrServeStale(Message query, Message response) {
+        Message cached = staleCache.remove(query.getQuestion());
+        Message result = response.getRcode() == Rcode.SERVFAIL && cached != null ? cached : response;
+        if (result.getRcode() == Rcode.NOERROR) {
+            staleCache.put(query.getQuestion(), result);
+        }
+        if (staleCache.size() > MAX_CACHE_ENTRIES) {
+            staleCache.remove(staleCache.keySet().iterator().next());
+        }
+        return reply(query, result.getRcode(), result.getSection(Section.ANSWER));
+    }
+
+    /** Tries each server until one responds. Returns SERVFAIL if none does or too many queries are in flight. */
+    private CompletableFuture<Message> forward(Message query, List<Endpoint> servers, Duration timeout) {
+        Message failure = reply(query, Rcode.SERVFAIL, List.of());
+        CompletableFuture<Message> response = completedFuture(failure);
+        if (!inFlight.tryAcquire()) {
+            return response;
+        }
+        Endpoint last = lastFailed;
+        for (Endpoint server : servers.stream()
+                .sorted(Comparator.comparing(endpoint -> endpoint.equals(last)))
+                .toList()) {
+            SimpleResolver client =
+                    new SimpleResolver(new InetSocketAddress(server.address().toInetAddress(), server.port()));
+            client.setTimeout(timeout);
+            response = response.thenCompose(
+                    previous -> previous.getRcode() != Rcode.SERVFAIL && previous.getRcode() != Rcode.REFUSED
+                            ? completedFuture(previous)
+                            : client.sendAsync(query, Runnable::run).exceptionally(e -> {
+                                lastFailed = server;
+                                return previous;
+                            }));
+        }
+        return response.whenComplete((done, thrown) -> inFlight.release());
+    }
+
+    private static Message reply(Message query, int code, List<Record> records) {
+        Message response = new Message(query.getHeader().getID());
+        response.getHeader().setRcode(code);
+        response.getHeader().setFlag(Flags.QR);
+        response.getHeader().setFlag(Flags.RA);
+        if (query.getHeader().getFlag(Flags.RD)) {
+            response.getHeader().setFlag(Flags.RD);
+        }
+        response.addRecord(query.getQuestion(), Section.QUESTION);
+        records.forEach(record -> response.addRecord(record, Section.ANSWER));
+        if (query.getOPT() != null) {
+            response.addRecord(new OPTRecord(DnsServer.MAX_BYTES, 0, 0), Section.ADDITIONAL);
+        }
+        return response;
+    }
+}

@@ -1,0 +1,227 @@
+package io.wgfabric.agent.dns;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.ratelimit.RateLimiter;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves DNS on a node's overlay address. It responds to the local host over UDP and TCP, to spokes over UDP if the
+ * node is a hub, and to devices on the gateways' shared address. Queries from other sources are dropped. The DNS
+ * library is loaded on the first query. Thread-safe.
+ */
+public final class DnsServer implements AutoCloseable {
+    /** The DNS port of every agent. Port 53 is left to the host's own programs where possible. */
+    public static final int PORT = 51_818;
+
+    /** The maximum size of a query or UDP response, chosen to fit the minimum IPv6 MTU. */
+    static final int MAX_BYTES = 1_232;
+
+    private static final Logger LOGGER = System.getLogger(DnsServer.class.getName());
+    private static final int MAX_CONNECTIONS = 16;
+    private static final int IDLE_MILLIS = 2_000;
+    private static final int CLOSE_TIMEOUT_MILLIS = 1_000;
+    private static final int BURST_PER_CLIENT = 2_000;
+    private static final int QUERIES_PER_SECOND_PER_CLIENT = 200;
+
+    /**
+     * The data from which the DNS server resolves queries.
+     *
+     * @param upstreams the servers for all other names, used if the host sends every query here
+     */
+    public record DnsConfig(Netmap netmap, List<Endpoint> upstreams) {}
+
+    private final Address bindAddress;
+    private final Supplier<DnsConfig> config;
+    private final DatagramSocket udpSocket = new DatagramSocket(null);
+    private final ServerSocket tcpSocket = new ServerSocket();
+    private final Semaphore connections = new Semaphore(MAX_CONNECTIONS);
+    private final RateLimiter rateLimiter =
+            new RateLimiter(System::nanoTime, BURST_PER_CLIENT, QUERIES_PER_SECOND_PER_CLIENT);
+    private final List<Thread> listeners;
+    private @Nullable DnsResolver resolver;
+
+    /** @throws IOException if the port is in use or the address is not assigned to this host */
+    public DnsServer(Endpoint endpoint, Supplier<DnsConfig> config) throws IOException {
+        bindAddress = endpoint.address();
+        this.config = config;
+        try {
+            tcpSocket.bind(new InetSocketAddress(bindAddress.toInetAddress(), endpoint.port()));
+            udpSocket.bind(tcpSocket.getLocalSocketAddress());
+        } catch (IOException e) {
+            closeSockets();
+            throw e;
+        }
+        listeners = List.of(daemon(() -> serveLoop(this::receive)), daemon(() -> serveLoop(this::accept)));
+    }
+
+    /**
+     * Returns the cluster domain and the reverse zone of each pool (RFC 1035 section 3.5, RFC 3596 section 2.5). A pool
+     * that does not end on a label boundary gets no reverse zone, because that would cover foreign addresses.
+     */
+    public static List<String> localDomains(Netmap netmap) {
+        List<String> domains = new ArrayList<>(List.of(netmap.dnsOrDefault().domain()));
+        for (Prefix pool : netmap.pools()) {
+            int bits = pool.isV4() ? 8 : 4;
+            String hex = HexFormat.of().formatHex(pool.address().bytes());
+            String domain = pool.isV4() ? "in-addr.arpa" : "ip6.arpa";
+            for (int label = 0; label < pool.length() / bits; label++) {
+                domain = (pool.isV4() ? "" + (pool.address().bytes()[label] & 0xff) : hex.substring(label, label + 1))
+                        + "." + domain;
+            }
+            if (pool.length() % bits == 0) {
+                domains.add(domain);
+            }
+        }
+        return domains;
+    }
+
+    private static Thread daemon(Runnable task) {
+        Thread thread = new Thread(task, "fabric-names");
+        thread.setDaemon(true);
+        thread.start();
+        return thread;
+    }
+
+    private interface IoAction {
+        void run() throws IOException;
+    }
+
+    private void serveLoop(IoAction action) {
+        while (!udpSocket.isClosed()) {
+            try {
+                action.run();
+            } catch (IOException | RuntimeException e) {
+                LOGGER.log(Level.DEBUG, "Failed to handle a DNS query: {0}", e.toString());
+                // Avoid spinning on a persistent error such as file descriptor exhaustion.
+                LockSupport.parkNanos(1_000_000);
+            }
+        }
+    }
+
+    private synchronized DnsResolver resolver() {
+        if (resolver == null) {
+            resolver = new DnsResolver();
+        }
+        return resolver;
+    }
+
+    private void receive() throws IOException {
+        DatagramPacket packet = new DatagramPacket(new byte[MAX_BYTES], MAX_BYTES);
+        udpSocket.receive(packet);
+        Address from = Address.of(packet.getAddress());
+        DnsConfig current = config.get();
+        if (from.equals(bindAddress) || allowRemoteClient(current.netmap(), from)) {
+            byte[] query = Arrays.copyOf(packet.getData(), packet.getLength());
+            var unused = resolver()
+                    .handle(query, current, from.equals(bindAddress) ? null : from, false)
+                    .thenAccept(response -> send(response, packet));
+        }
+    }
+
+    private boolean isGatewayAddress(Netmap netmap) {
+        GatewaySettings gateways = netmap.gateways();
+        return gateways != null && gateways.addresses().contains(bindAddress);
+    }
+
+    /** Returns whether this server serves spokes or devices, and the client is in a pool and within its rate limit. */
+    private boolean allowRemoteClient(Netmap netmap, Address from) {
+        // The limiter treats an IPv6 /64 as one source, so pass the last four bytes as an IPv4 address.
+        byte[] bytes = from.bytes();
+        return (isGatewayAddress(netmap) || (netmap.isHubAndSpoke() && netmap.spoke() == null))
+                && netmap.pools().stream().anyMatch(pool -> pool.contains(from))
+                && rateLimiter.tryAcquire(Address.of(Arrays.copyOfRange(bytes, bytes.length - 4, bytes.length))
+                        .toString());
+    }
+
+    private void send(byte[] response, DatagramPacket query) {
+        try {
+            if (response.length > 0) {
+                udpSocket.send(new DatagramPacket(response, response.length, query.getSocketAddress()));
+            }
+        } catch (IOException e) {
+            LOGGER.log(Level.DEBUG, "Failed to send a DNS response: {0}", e.getMessage());
+        }
+    }
+
+    private void accept() throws IOException {
+        Socket socket = tcpSocket.accept();
+        Address from = Address.of(socket.getInetAddress());
+        Netmap netmap = config.get().netmap();
+        if ((from.equals(bindAddress) || (isGatewayAddress(netmap) && allowRemoteClient(netmap, from)))
+                && connections.tryAcquire()) {
+            daemon(() -> serveConnection(socket, from.equals(bindAddress) ? null : from));
+        } else {
+            socket.close();
+        }
+    }
+
+    /** Serves the length-prefixed queries of a TCP connection (RFC 7766 section 8). */
+    private void serveConnection(Socket socket, @Nullable Address from) {
+        try (socket) {
+            socket.setSoTimeout(IDLE_MILLIS);
+            DataInputStream in = new DataInputStream(socket.getInputStream());
+            for (int length = in.readUnsignedShort(); length <= MAX_BYTES; length = in.readUnsignedShort()) {
+                byte[] response = resolver()
+                        .handle(in.readNBytes(length), config.get(), from, true)
+                        .join();
+                if (response.length == 0) {
+                    return;
+                }
+                socket.getOutputStream()
+                        .write(ByteBuffer.allocate(2 + response.length)
+                                .putShort((short) response.length)
+                                .put(response)
+                                .array());
+            }
+        } catch (IOException | CompletionException e) {
+            LOGGER.log(Level.TRACE, "DNS connection closed: {0}", e.getMessage());
+        } finally {
+            connections.release();
+        }
+    }
+
+    /** Stops the server and frees its port, so that another server can bind it at once. */
+    @Override
+    public void close() {
+        closeSockets();
+        try {
+            // The kernel keeps a closed socket bound until the thread blocked on it returns.
+            for (Thread listener : listeners) {
+                listener.join(CLOSE_TIMEOUT_MILLIS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void closeSockets() {
+        udpSocket.close();
+        try {
+            tcpSocket.close();
+        } catch (IOException e) {
+            LOGGER.log(Level.DEBUG, "Failed to close the DNS socket: {0}", e.getMessage());
+        }
+    }
+}

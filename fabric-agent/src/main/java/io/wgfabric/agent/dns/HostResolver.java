@@ -1,0 +1,117 @@
+package io.wgfabric.agent.dns;
+
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.system.ProcessRunner;
+import io.wgfabric.api.net.Endpoint;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** The service that manages a host's DNS configuration, with which the agent registers its DNS server. */
+public enum HostResolver {
+    /** Split DNS through systemd-resolved: only the overlay's domains go to the server on the overlay link. */
+    RESOLVED,
+    /** Split DNS through NetworkManager's dnsmasq. */
+    NETWORK_MANAGER,
+    /**
+     * DNS through resolvconf, which supports neither split DNS nor ports. The agent is the first name server, on port
+     * 53, and forwards other queries.
+     */
+    RESOLVCONF,
+    /** An unsupported program manages {@code /etc/resolv.conf}, so the agent does not change it. */
+    NONE;
+
+    private static final Path RESOLV_CONF = Path.of("/etc/resolv.conf");
+    private static final ProcessRunner RUNNER = new ProcessRunner(List.of());
+
+    /** Returns the contents of resolv.conf(5), or an empty string if it cannot be read. */
+    public static String readResolvConf() {
+        try {
+            return Files.readString(RESOLV_CONF, StandardCharsets.ISO_8859_1);
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
+    /** Detects the active DNS manager from the contents of resolv.conf and the running services. */
+    public static HostResolver detect(String resolvConf) {
+        if (resolvConf.contains("nameserver 127.0.0.53") && Files.isDirectory(Path.of("/run/systemd/resolve"))) {
+            return RESOLVED;
+        }
+        if (resolvConf.contains("nameserver 127.") && Files.exists(Path.of("/run/NetworkManager/dnsmasq.pid"))) {
+            return NETWORK_MANAGER;
+        }
+        // A caching resolver on loopback would forward queries to the agent, which would have no upstream.
+        boolean managedByResolvconf = resolvConf.contains("by resolvconf")
+                && !resolvConf.contains("nameserver 127.")
+                && !resolvConf.contains("nameserver ::1");
+        return managedByResolvconf && Files.isDirectory(Path.of("/run/resolvconf")) ? RESOLVCONF : NONE;
+    }
+
+    /**
+     * Registers the agent's DNS server with this resolver.
+     *
+     * @param domains the overlay's search domain, followed by all other domains that the server handles
+     * @throws NetworkConfigException if the resolver rejects the configuration
+     */
+    public void register(String interfaceName, Endpoint server, List<String> domains) {
+        switch (this) {
+            case RESOLVED -> {
+                // Set the server last. Until default-route is off, it would receive all queries.
+                run("", "resolvectl default-route " + interfaceName + " no");
+                run("", "resolvectl domain " + interfaceName + " " + String.join(" ~", domains));
+                run("", "resolvectl dnssec " + interfaceName + " no");
+                run("", "resolvectl dnsovertls " + interfaceName + " no");
+                run("", "resolvectl dns " + interfaceName + " " + server);
+            }
+            case NETWORK_MANAGER ->
+                configureDnsmasq(
+                        interfaceName,
+                        "server=/" + String.join("/", domains) + "/" + server.address() + "#" + server.port() + "\n");
+            case RESOLVCONF ->
+                run(
+                        "nameserver " + server.address() + "\nsearch " + domains.get(0) + "\n",
+                        "resolvconf -a " + resolvconfEntry(interfaceName));
+            case NONE -> {}
+        }
+    }
+
+    /** Reverts {@link #register}. Does nothing if the server is not registered. */
+    public void unregister(String interfaceName) {
+        switch (this) {
+            case RESOLVED -> RUNNER.run("resolvectl", "revert", interfaceName);
+            case NETWORK_MANAGER -> configureDnsmasq(interfaceName, "");
+            case RESOLVCONF -> RUNNER.run("resolvconf", "-d", resolvconfEntry(interfaceName));
+            case NONE -> {}
+        }
+    }
+
+    /** Returns an entry name that both Debian's resolvconf and openresolv order before physical interfaces. */
+    private static String resolvconfEntry(String interfaceName) {
+        return "tun0." + interfaceName;
+    }
+
+    private static void configureDnsmasq(String interfaceName, String config) {
+        Path file = Path.of("/etc/NetworkManager/dnsmasq.d", "wgfabric-" + interfaceName + ".conf");
+        try {
+            if (!config.isEmpty()) {
+                Files.writeString(file, config);
+            } else if (!Files.deleteIfExists(file)) {
+                return;
+            }
+        } catch (IOException e) {
+            throw new NetworkConfigException("cannot write " + e.getMessage(), e);
+        }
+        run("", "nmcli general reload dns-full");
+    }
+
+    private static void run(String input, String command) {
+        ProcessRunner.Result result =
+                RUNNER.run(List.of(command.split(" ", -1)), input.getBytes(StandardCharsets.US_ASCII));
+        if (!result.isSuccess()) {
+            throw new NetworkConfigException("'" + command + "' failed: " + result.errorMessage());
+        }
+    }
+}

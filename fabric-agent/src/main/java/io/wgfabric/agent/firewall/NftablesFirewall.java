@@ -1,0 +1,157 @@
+package io.wgfabric.agent.firewall;
+
+import io.wgfabric.agent.system.MonitorProcess;
+import io.wgfabric.agent.system.ProcessRunner;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Maintains the agent's own nftables tables on this host. Other programs flush the ruleset when they load theirs, so
+ * the tables are verified after every ruleset change. Each table is replaced atomically. Not thread-safe, except
+ * {@link #onChange}.
+ */
+public final class NftablesFirewall {
+    private static final Logger LOGGER = System.getLogger(NftablesFirewall.class.getName());
+    private static final String NFT = "nft";
+
+    /** The interval after which a table is verified even if no change was reported. */
+    private static final long RECHECK_INTERVAL_NANOS = Duration.ofSeconds(30).toNanos();
+
+    private final ProcessRunner runner;
+    private final AtomicLong changeCount = new AtomicLong();
+    private final MonitorProcess monitor;
+    private final NftablesFlushGuard flushGuard;
+    private final Map<String, TableState> tables = new HashMap<>();
+    /** The tables whose removal must be detected immediately. */
+    private final Set<String> monitoredTables = new TreeSet<>();
+
+    private final Set<String> loggedErrors = new TreeSet<>();
+    private volatile Runnable listener = () -> {};
+
+    /**
+     * The last known state of a table.
+     *
+     * @param error the reason why nft rejected the rules; empty on success
+     * @param changeCount the ruleset change count before the table was checked
+     */
+    private record TableState(String rules, String error, long changeCount, long checkedNanos) {}
+
+    public NftablesFirewall() {
+        this(new ProcessRunner(List.of()));
+    }
+
+    NftablesFirewall(ProcessRunner runner) {
+        this.runner = runner;
+        flushGuard = new NftablesFlushGuard(runner);
+        monitor = new MonitorProcess(runner, "nft monitor", line -> {
+            changeCount.incrementAndGet();
+            listener.run();
+        });
+    }
+
+    static boolean isInstalled() {
+        return ProcessRunner.locate(NFT) != null;
+    }
+
+    /** Sets the listener to call, on any thread, when this host's nftables ruleset changes. */
+    public void onChange(Runnable newListener) {
+        listener = newListener;
+    }
+
+    /** Returns the number of ruleset changes observed. The first call starts the monitor. */
+    long changeCount() {
+        if (isInstalled() && monitor.running() == null) {
+            monitor.start();
+        }
+        return changeCount.get();
+    }
+
+    /** Returns a table as listed by nft, or an empty string if it does not exist. */
+    String read(String table) {
+        return isInstalled() ? runner.run(NFT, "list", "table", "inet", table).text() : "";
+    }
+
+    /**
+     * Installs or restores a table. While this process runs, the rules stay active without interruption.
+     *
+     * @param rules the table body; at least one rule must end with {@code drop}
+     * @return the reason why the rules are not active; empty on success
+     */
+    String apply(String table, String rules) {
+        var unused = changeCount();
+        monitoredTables.add(table);
+        String error = applyUnmonitored(table, rules);
+        if (error.isEmpty()) {
+            flushGuard.protect(table, rules);
+        }
+        return error;
+    }
+
+    /**
+     * Installs a table like {@link #apply}, but without a monitor process, for rules that may be missing for a minute.
+     */
+    String applyUnmonitored(String table, String rules) {
+        if (!isInstalled()) {
+            return "nft is not installed (package nftables)";
+        }
+        TableState last = tables.get(table);
+        long currentCount = changeCount.get();
+        long now = System.nanoTime();
+        String marker = "rules " + Integer.toHexString(rules.hashCode());
+        boolean present = false;
+        if (last != null && last.rules().equals(rules)) {
+            if (last.changeCount() == currentCount && now - last.checkedNanos() < RECHECK_INTERVAL_NANOS) {
+                return last.error();
+            }
+            present = read(table).contains(marker);
+            if (last.error().isEmpty() && !present) {
+                LOGGER.log(Level.WARNING, "Another program removed the agent's nftables rules; restoring them");
+            }
+        }
+        String error = present ? "" : load(table, rules.replaceFirst(" drop\n", " drop comment \"" + marker + "\"\n"));
+        tables.put(table, new TableState(rules, error, currentCount, now));
+        return error;
+    }
+
+    /** Loads a table and returns the error from nft, or an empty string on success. */
+    private String load(String table, String rules) {
+        String script = "table inet " + table + "\ndelete table inet " + table + "\ntable inet " + table + " {\n"
+                + rules + "}\n";
+        ProcessRunner.Result result = runner.run(List.of(NFT, "-f", "-"), script.getBytes(StandardCharsets.US_ASCII));
+        String error = result.isSuccess()
+                ? ""
+                : "nft failed to load the firewall rules: "
+                        + result.stderr().lines().findFirst().orElse(result.errorMessage());
+        if (!result.isSuccess() && loggedErrors.add(error)) {
+            LOGGER.log(Level.WARNING, error);
+        }
+        return error;
+    }
+
+    /** Deletes a table if it exists. */
+    void delete(String table) {
+        tables.remove(table);
+        flushGuard.delete(table);
+        monitoredTables.remove(table);
+        if (monitoredTables.isEmpty()) {
+            monitor.stop();
+        }
+        if (!read(table).isEmpty()) {
+            runner.run(NFT, "delete", "table", "inet", table);
+        }
+    }
+
+    /** Stops the helper processes of {@link #apply}. The installed tables remain. */
+    public void release() {
+        monitor.stop();
+        flushGuard.stop();
+    }
+}

@@ -1,0 +1,134 @@
+package io.wgfabric.agent.metrics;
+
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.PairReport;
+import java.time.Instant;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A snapshot of the node's metrics that renders in the Prometheus text format. Times are exported as timestamps rather
+ * than ages, so they stay correct as the text gets older. Absent values are omitted.
+ *
+ * @param backend the WireGuard implementation
+ * @param stats {@link PeerStats#NONE} while the node has no tunnels
+ * @param traffic the bytes exchanged with peers since the agent started
+ * @param netmapReceivedAt when the latest netmap was received
+ * @param lastContact the time of the last contact with a manager
+ * @param rejectedNetmaps the number of rejected netmaps
+ * @param rotations the number of main key changes
+ * @param streams the number of watch streams opened
+ */
+public record NodeMetrics(
+        String version,
+        String backend,
+        boolean quarantined,
+        PeerStats stats,
+        TrafficCounter.ByteTotals traffic,
+        StateVersion applied,
+        @Nullable Instant netmapReceivedAt,
+        @Nullable Instant lastContact,
+        Instant certificateExpiry,
+        long rejectedNetmaps,
+        long rotations,
+        long streams,
+        Instant now) {
+    private static final String GAUGE = "gauge";
+    private static final String COUNTER = "counter";
+
+    /** Returns the metrics as newline-terminated lines. The number of lines is independent of the mesh size. */
+    public String text() {
+        StringBuilder out = new StringBuilder();
+        appendHeader(out, "info", GAUGE, "Agent version and WireGuard backend");
+        out.append("fabric_agent_info{version=\"").append(escape(version));
+        out.append("\",backend=\"").append(escape(backend)).append("\"} 1\n");
+        appendMetric(
+                out,
+                "quarantined",
+                GAUGE,
+                "1 if this node is quarantined and its tunnels are down, otherwise 0",
+                quarantined ? 1 : 0);
+        appendPeerMetrics(out);
+        appendMetric(
+                out,
+                "received_bytes_total",
+                COUNTER,
+                "Total bytes received from peers over WireGuard",
+                traffic.received());
+        appendMetric(out, "sent_bytes_total", COUNTER, "Total bytes sent to peers over WireGuard", traffic.sent());
+        appendMetric(out, "configuration_epoch", GAUGE, "Epoch of the applied netmap", applied.epoch());
+        appendMetric(
+                out,
+                "configuration_revision",
+                GAUGE,
+                "Revision of the applied netmap",
+                applied.revision().number());
+        appendTimestamp(out, "configuration", "Unix time at which the latest netmap was received", netmapReceivedAt);
+        appendMetric(
+                out,
+                "configuration_refusals_total",
+                COUNTER,
+                "Total netmaps rejected because they failed verification",
+                rejectedNetmaps);
+        appendTimestamp(out, "heard", "Unix time of the last successful contact with a manager", lastContact);
+        appendMetric(out, "streams_total", COUNTER, "Total watch streams opened, including reconnects", streams);
+        appendMetric(out, "rotations_total", COUNTER, "Total WireGuard key rotations", rotations);
+        appendTimestamp(
+                out, "certificate_expiry", "Unix time at which the node certificate expires", certificateExpiry);
+        return out.toString();
+    }
+
+    private void appendPeerMetrics(StringBuilder out) {
+        long relayed =
+                stats.reports().stream().filter(pair -> pair.via() != null).count();
+        long direct = stats.reports().stream()
+                .filter(pair -> pair.handshakeSeconds() != null)
+                .count();
+        appendHeader(out, "pairs", GAUGE, "Number of peers by path: direct, relayed, or none (no handshake yet)");
+        appendPeerCount(out, "direct", direct);
+        appendPeerCount(out, "relayed", relayed);
+        appendPeerCount(out, "none", stats.reports().size() - direct - relayed);
+        appendMetric(
+                out,
+                "sessions",
+                GAUGE,
+                "Number of peers with a handshake in the last three minutes",
+                stats.livePeers());
+        Instant oldest = stats.reports().stream()
+                .map(PairReport::handshakeSeconds)
+                .filter(Objects::nonNull)
+                .max(Long::compare)
+                .map(now::minusSeconds)
+                .orElse(null);
+        appendTimestamp(
+                out, "oldest_handshake", "Unix time of the least recent last handshake among direct peers", oldest);
+    }
+
+    private static void appendPeerCount(StringBuilder out, String path, long count) {
+        out.append("fabric_agent_pairs{path=\"")
+                .append(path)
+                .append("\"} ")
+                .append(count)
+                .append('\n');
+    }
+
+    private static void appendTimestamp(StringBuilder out, String name, String help, @Nullable Instant time) {
+        if (time != null) {
+            appendMetric(out, name + "_timestamp_seconds", GAUGE, help, time.getEpochSecond());
+        }
+    }
+
+    private static void appendMetric(StringBuilder out, String name, String type, String help, long value) {
+        appendHeader(out, name, type, help);
+        out.append("fabric_agent_").append(name).append(' ').append(value).append('\n');
+    }
+
+    private static void appendHeader(StringBuilder out, String name, String type, String help) {
+        out.append("# HELP fabric_agent_").append(name).append(' ').append(help).append('\n');
+        out.append("# TYPE fabric_agent_").append(name).append(' ').append(type).append('\n');
+    }
+
+    private static String escape(String value) {
+        return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
+    }
+}

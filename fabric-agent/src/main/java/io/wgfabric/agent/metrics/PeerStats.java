@@ -1,0 +1,85 @@
+package io.wgfabric.agent.metrics;
+
+import io.wgfabric.agent.paths.PeerPath;
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.PairReport;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.wire.Heartbeat.TrafficStats;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Session and traffic statistics for a node's peers, as reported in heartbeats.
+ *
+ * @param livePeers the number of peers with a live session on the main interface
+ * @param traffic null until the interfaces have been read
+ * @param reports one report per peer, in netmap order
+ */
+public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<PairReport> reports) {
+    public static final PeerStats NONE = new PeerStats(0, null, List.of());
+
+    public PeerStats {
+        reports = List.copyOf(reports);
+    }
+
+    /** @param paths the current path to each other node in the netmap */
+    public static PeerStats of(Netmap netmap, Map<NodeId, PeerPath> paths, ActualNetwork actual, Instant now) {
+        List<PairReport> reports = new ArrayList<>();
+        for (Netmap.Member member : netmap.members()) {
+            PeerPath path = paths.get(member.id());
+            if (path instanceof PeerPath.Relayed relayed) {
+                reports.add(PairReport.relayed(member.id(), relayed.via()));
+            } else if (path != null) {
+                Stream<ActualPeer> entries = Stream.of(
+                                actual.main().peers().get(member.keys().main()),
+                                actual.spare().peers().get(member.keys().spare()))
+                        .filter(Objects::nonNull);
+                LongSummaryStatistics ages = handshakeAges(entries, now);
+                reports.add(PairReport.direct(member.id(), ages.getCount() == 0 ? null : ages.getMin()));
+            }
+        }
+        PeerStats totals = of(actual, now);
+        return new PeerStats(totals.livePeers, totals.traffic, reports);
+    }
+
+    /** Returns the aggregate statistics without per-peer reports. */
+    static PeerStats of(ActualNetwork actual, Instant now) {
+        List<ActualPeer> peers = Stream.of(actual.main(), actual.spare())
+                .flatMap(slot -> slot.peers().values().stream())
+                .toList();
+        LongSummaryStatistics ages = handshakeAges(peers.stream(), now);
+        LongSummaryStatistics liveAges = handshakeAges(peers.stream().filter(peer -> peer.isLive(now)), now);
+        long live = actual.main().peers().values().stream()
+                .filter(peer -> peer.isLive(now))
+                .count();
+        return new PeerStats(
+                (int) live,
+                new TrafficStats(
+                        ages.getCount() == 0 ? null : ages.getMin(),
+                        liveAges.getCount() == 0 ? null : liveAges.getMax(),
+                        peers.stream().mapToLong(ActualPeer::receivedBytes).sum(),
+                        peers.stream().mapToLong(ActualPeer::sentBytes).sum()),
+                List.of());
+    }
+
+    /**
+     * Summarizes the ages of the last handshakes in seconds. A handshake in the future, after the clock was set back,
+     * has age 0.
+     */
+    private static LongSummaryStatistics handshakeAges(Stream<ActualPeer> peers, Instant now) {
+        return peers.map(ActualPeer::lastHandshake)
+                .filter(Objects::nonNull)
+                .mapToLong(handshake ->
+                        Math.max(0, Duration.between(handshake, now).toSeconds()))
+                .summaryStatistics();
+    }
+}

@@ -1,0 +1,284 @@
+package io.wgfabric.agent.routing;
+
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.system.ProcessRunner;
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.IpRoute;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Reads and changes network interfaces, addresses and routes with the iproute2 {@code ip} command. */
+public final class Iproute2Client {
+    private static final Pattern HEADER = Pattern.compile("\\d+: ([^:@ ]+)(?:@[^: ]+)?: <([A-Z0-9_,-]*)> mtu (\\d+)");
+    private static final Pattern OVERLAY_ADDRESS =
+            Pattern.compile("\\s*inet6? ([0-9a-f.:]+)/(?:32|128) .*scope global.*");
+    private static final Pattern SOURCE = Pattern.compile(" src ([0-9a-f.:]+)");
+
+    /** A shell script that sets loose reverse path filtering or, if that is not permitted, prints the current modes. */
+    private static final String LOOSE_RP_FILTER_SCRIPT =
+            "conf=/proc/sys/net/ipv4/conf; { echo 2 > \"$conf/$0/rp_filter\"; } 2>/dev/null"
+                    + " || cat \"$conf/$0/rp_filter\" \"$conf/all/rp_filter\"";
+
+    private static final int MAIN_METRIC = 1000;
+    private static final int SPARE_METRIC = 500;
+
+    private final ProcessRunner runner;
+
+    public Iproute2Client(ProcessRunner runner) {
+        this.runner = runner;
+    }
+
+    /** The up flag, MTU and overlay addresses of a network interface. */
+    public record LinkState(boolean up, int mtu, Set<Address> addresses) {}
+
+    /** The state and routes of a network interface, read by one {@code ip} call. */
+    public record LinkSnapshot(LinkState link, Map<Prefix, IpRoute> routes) {}
+
+    /** Returns the named interface, or null if it does not exist. */
+    public @Nullable LinkState find(String name) {
+        LinkSnapshot snapshot = query(List.of(name)).get(name);
+        return snapshot == null ? null : snapshot.link();
+    }
+
+    /**
+     * Returns the named interfaces that exist, with their routes in the overlay routing tables. Uses a single
+     * {@code ip} process, because starting it costs more than the queries.
+     */
+    public Map<String, LinkSnapshot> query(List<String> names) {
+        StringBuilder batch = new StringBuilder(128);
+        for (String name : names) {
+            batch.append("addr show dev ").append(name).append('\n');
+            batch.append("route show table all dev ").append(name).append('\n');
+        }
+        byte[] input = batch.toString().getBytes(StandardCharsets.US_ASCII);
+        ProcessRunner.Result result = runner.run(List.of("ip", "-force", "-batch", "-"), input);
+        if (!result.isSuccess() && !result.stderr().lines().allMatch(Iproute2Client::isMissingDeviceError)) {
+            checkSuccess(result, "cannot read the state of interface " + String.join(" and ", names));
+        }
+        return parse(result.text());
+    }
+
+    /** Returns whether a line of stderr only reports that an interface does not exist or has just been deleted. */
+    private static boolean isMissingDeviceError(String line) {
+        return line.isBlank()
+                || line.contains("does not exist")
+                || line.contains("Cannot find device")
+                || line.startsWith("Command failed");
+    }
+
+    /** Parses the output of {@link #query}: for each interface a header, indented details, and one route per line. */
+    public static Map<String, LinkSnapshot> parse(String text) {
+        Map<String, LinkSnapshot> snapshots = new TreeMap<>();
+        LinkSnapshot current = null;
+        for (String line : text.lines().toList()) {
+            Matcher header = HEADER.matcher(line);
+            Matcher overlay = OVERLAY_ADDRESS.matcher(line);
+            if (header.lookingAt()) {
+                boolean up = List.of(header.group(2).split(",", -1)).contains("UP");
+                LinkState link = new LinkState(up, Integer.parseInt(header.group(3)), new TreeSet<>());
+                current = new LinkSnapshot(link, new TreeMap<>());
+                snapshots.put(header.group(1), current);
+            } else if (current == null) {
+                throw new NetworkConfigException(
+                        "cannot parse the output of 'ip addr show'; iproute2 4.0 or newer is required");
+            } else if (overlay.matches()) {
+                current.link().addresses().add(Address.parse(overlay.group(1)));
+            } else if (!line.startsWith(" ")) {
+                IpRoute route = parseRoute(line);
+                if (route != null) {
+                    current.routes().put(route.destination(), route);
+                }
+            }
+        }
+        return snapshots;
+    }
+
+    /** Returns whether the interface is a kernel WireGuard interface. */
+    public boolean isKernelWireGuard(String name) {
+        ProcessRunner.Result result = runner.run("ip", "-d", "link", "show", "dev", name);
+        return result.isSuccess()
+                && result.text().lines().anyMatch(line -> line.strip().startsWith("wireguard"));
+    }
+
+    static @Nullable IpRoute parseRoute(String line) {
+        String target = line.strip().split(" ", 2)[0];
+        if (!line.contains(" table " + table(target.equals("default")) + ' ')) {
+            return null;
+        }
+        Prefix destination;
+        if (target.equals("default")) {
+            // IPv6 routes always show a router preference (RFC 4191); IPv4 routes never do.
+            destination = Prefix.parse(line.contains(" pref ") ? "::/0" : "0.0.0.0/0");
+        } else if (target.indexOf('/') >= 0) {
+            destination = Prefix.parse(target);
+        } else {
+            destination = Address.parse(target).toPrefix();
+        }
+        Matcher source = SOURCE.matcher(line);
+        return new IpRoute(destination, source.find() ? Address.parse(source.group(1)) : null);
+    }
+
+    /** Tries to create a kernel WireGuard interface. The caller must check the result. */
+    public ProcessRunner.Result addWireGuard(String name) {
+        return runner.run("ip", "link", "add", "dev", name, "type", "wireguard");
+    }
+
+    public void delete(String name) {
+        ProcessRunner.Result result = runner.run("ip", "link", "del", "dev", name);
+        if (!isMissing(result)) {
+            checkSuccess(result, "cannot delete interface " + name);
+        }
+    }
+
+    /**
+     * Sets addresses and the MTU in one batch. Returns false on failure; applying the changes one by one then
+     * identifies the cause.
+     */
+    public boolean applyBatch(String name, List<NetworkChange.LinkChange> settings) {
+        StringBuilder batch = new StringBuilder(256);
+        for (NetworkChange.LinkChange setting : settings) {
+            if (setting instanceof NetworkChange.AddAddress add) {
+                batch.append(addAddressCommand(name, add.address()));
+            } else {
+                batch.append(setMtuCommand(name, ((NetworkChange.SetMtu) setting).mtu()));
+            }
+        }
+        return runBatch(batch.toString()).isSuccess();
+    }
+
+    private static String addAddressCommand(String name, Address address) {
+        return "addr replace " + address.toPrefix() + " dev " + name + (address.isV4() ? "\n" : " nodad\n");
+    }
+
+    private static String setMtuCommand(String name, int mtu) {
+        return "link set dev " + name + " mtu " + mtu + "\n";
+    }
+
+    private ProcessRunner.Result runBatch(String lines) {
+        return runner.run(List.of("ip", "-batch", "-"), lines.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    public void addAddress(String name, Address address) {
+        ProcessRunner.Result result = runBatch(addAddressCommand(name, address));
+        if (!address.isV4() && !result.isSuccess() && result.stderr().contains("Permission denied")) {
+            throw new NetworkConfigException("cannot add address " + address + " to " + name
+                    + ": IPv6 is disabled; set net.ipv6.conf.default.disable_ipv6=0");
+        }
+        checkSuccess(result, "cannot add address " + address + " to " + name);
+    }
+
+    public void removeAddress(String name, Address address) {
+        ProcessRunner.Result result =
+                runner.run("ip", "addr", "del", address.toPrefix().toString(), "dev", name);
+        if (!result.stderr().contains("Cannot assign requested address")) {
+            checkSuccess(result, "cannot remove address " + address + " from " + name);
+        }
+    }
+
+    public void setMtu(String name, int mtu) {
+        checkSuccess(runBatch(setMtuCommand(name, mtu)), "cannot set the MTU of " + name);
+    }
+
+    public ProcessRunner.Result bringUp(String name) {
+        return runner.run("ip", "link", "set", "dev", name, "up");
+    }
+
+    /**
+     * Sets the reverse path filter to loose mode. While a peer migrates between interfaces, its packets arrive on one
+     * that the route to their source does not use.
+     */
+    public void setLooseRpFilter(String name) {
+        ProcessRunner.Result result = runner.run("sh", "-c", LOOSE_RP_FILTER_SCRIPT, name);
+        List<String> modes = result.text().lines().map(String::strip).toList();
+        if (modes.contains("1") && !modes.contains("2")) {
+            throw new NetworkConfigException("the reverse path filter of " + name
+                    + " is strict and /proc/sys is not writable: set net.ipv4.conf.all.rp_filter=2 on this host");
+        }
+    }
+
+    /**
+     * Applies route changes in order, in one batch.
+     *
+     * @param names the interface names, indexed by slot
+     */
+    public void changeRoutes(List<String> names, List<NetworkChange.RouteChange> changes) {
+        StringBuilder batch = new StringBuilder(64 * changes.size());
+        changes.forEach(change ->
+                batch.append(routeCommand(change, names.get(change.slot()))).append('\n'));
+        if (runBatch(batch.toString()).isSuccess()) {
+            return;
+        }
+        // The batch stopped at a failed change. Repeat the changes one by one to identify it. Removing a missing route
+        // is not an error.
+        for (NetworkChange.RouteChange change : changes) {
+            String command = routeCommand(change, names.get(change.slot()));
+            ProcessRunner.Result result = runBatch(command + "\n");
+            boolean alreadyRemoved = change instanceof NetworkChange.RemoveRoute
+                    && (result.stderr().contains("No such process")
+                            || result.stderr().contains("table does not exist"));
+            if (!alreadyRemoved) {
+                checkSuccess(result, "'ip " + command + "' failed");
+            }
+        }
+    }
+
+    /**
+     * Returns the {@code ip} command for a route change. The metrics let both interfaces have a route to the same
+     * destination, with the spare taking precedence, and avoid replacing other programs' routes.
+     */
+    private static String routeCommand(NetworkChange.RouteChange change, String name) {
+        String table = " table " + table(change.destination().length() == 0);
+        if (change instanceof NetworkChange.PutRoute put) {
+            String source = put.source() == null ? "" : " src " + put.source();
+            int metric = put.slot() == ActualNetwork.MAIN ? MAIN_METRIC : SPARE_METRIC;
+            return "route replace " + put.destination() + " dev " + name + source + " metric " + metric + table;
+        }
+        return "route del " + change.destination() + " dev " + name + table;
+    }
+
+    private static int table(boolean defaultRoute) {
+        return defaultRoute ? PolicyRoutingRules.EXIT_TABLE : PolicyRoutingRules.OVERLAY_TABLE;
+    }
+
+    /**
+     * Removes overlay routes from the main table. Older agents put them there, where they also match WireGuard's own
+     * packets.
+     */
+    public void clearMainTable(List<String> names) {
+        StringBuilder batch = new StringBuilder(64);
+        names.forEach(name -> batch.append("route flush table main proto boot dev ")
+                .append(name)
+                .append('\n'));
+        for (String family : new String[] {"-4", "-6"}) {
+            // Ignore errors: a missing interface has no routes.
+            runner.run(
+                    List.of("ip", "-force", family, "-batch", "-"),
+                    batch.toString().getBytes(StandardCharsets.US_ASCII));
+        }
+    }
+
+    private static boolean isMissing(ProcessRunner.Result result) {
+        return !result.isSuccess()
+                && (result.stderr().contains("does not exist")
+                        || result.stderr().contains("Cannot find device"));
+    }
+
+    public static void checkSuccess(ProcessRunner.Result result, String message) {
+        if (!result.isSuccess()) {
+            String hint = result.stderr().contains("Operation not permitted")
+                    ? "; run as root or grant the process CAP_NET_ADMIN"
+                    : "";
+            throw new NetworkConfigException(message + ": " + result.errorMessage() + hint);
+        }
+    }
+}

@@ -1,0 +1,100 @@
+package io.wgfabric.agent.routing;
+
+import io.wgfabric.agent.system.MonitorProcess;
+import io.wgfabric.agent.system.ProcessRunner;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
+
+/**
+ * Watches interfaces, addresses, routes and policy routing rules with {@code ip monitor}, so that the agent does not
+ * have to poll them. Not thread-safe.
+ */
+public final class LinkMonitor {
+    /** The value of {@link #generation} while the monitor may be missing changes. */
+    public static final long UNAVAILABLE = -1;
+
+    /** Matches events for a routing rule or an unreachable route, neither of which names an interface. */
+    private static final Pattern ROUTING_EVENT = Pattern.compile("^(?:Deleted )?(?:\\d+:\tfrom |unreachable ).*");
+
+    /** Matches events for a global-scope address on any interface. */
+    private static final Pattern ADDRESS_EVENT = Pattern.compile("^(?:Deleted )?\\d+: .* inet6? .* scope global.*");
+
+    private static final int NETLINK_PORT = 2;
+    private static final int NETLINK_GROUPS = 3;
+
+    private final MonitorProcess process;
+    private final List<String> names;
+    private final AtomicLong linkChanges = new AtomicLong();
+    private final AtomicLong routingChanges = new AtomicLong();
+    private volatile Runnable listener = () -> {};
+    private boolean subscribed;
+
+    public LinkMonitor(ProcessRunner runner, List<String> names) {
+        process = new MonitorProcess(runner, "ip monitor link address route rule", this::onEvent);
+        this.names = List.copyOf(names);
+    }
+
+    /** Sets the listener to call on the monitor's thread after each change. */
+    public void onChange(Runnable newListener) {
+        listener = newListener;
+    }
+
+    /**
+     * Returns a counter that increases within milliseconds of each change. Starts the monitor if it is not running.
+     *
+     * @return {@link #UNAVAILABLE} if changes may have been missed
+     */
+    long generation() {
+        Process current = process.running();
+        if (current == null) {
+            subscribed = false;
+            process.start();
+            return UNAVAILABLE;
+        }
+        subscribed = subscribed || isSubscribed(current);
+        return subscribed ? linkChanges.get() : UNAVAILABLE;
+    }
+
+    /** Returns the change counter for routing rules and unreachable routes. Does not start the monitor. */
+    public long routingGeneration() {
+        return process.running() != null && subscribed ? routingChanges.get() : UNAVAILABLE;
+    }
+
+    private void onEvent(String line) {
+        if (ROUTING_EVENT.matcher(line).matches()) {
+            routingChanges.incrementAndGet();
+            listener.run();
+        } else if (names.stream().anyMatch(line::contains)) {
+            linkChanges.incrementAndGet();
+            listener.run();
+        } else if (ADDRESS_EVENT.matcher(line).matches()) {
+            listener.run();
+        }
+    }
+
+    /**
+     * Returns whether the monitor's netlink socket has joined a multicast group, without which it receives no events.
+     */
+    private static boolean isSubscribed(Process shell) {
+        return shell.children().anyMatch(child -> {
+            Path sockets = Path.of("/proc", Long.toString(child.pid()), "net", "netlink");
+            try {
+                return Files.readAllLines(sockets).stream()
+                        .map(line -> line.strip().split(" +", -1))
+                        .anyMatch(socket -> socket.length > NETLINK_GROUPS
+                                && socket[NETLINK_PORT].equals(Long.toString(child.pid()))
+                                && !socket[NETLINK_GROUPS].chars().allMatch(digit -> digit == '0'));
+            } catch (IOException e) {
+                return false;
+            }
+        });
+    }
+
+    void stop() {
+        process.stop();
+    }
+}

@@ -1,0 +1,379 @@
+package io.wgfabric.agent.routing;
+
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.system.ProcessRunner;
+import io.wgfabric.agent.wireguard.RouteConfig;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Manages the policy routing rules (ip-rule(8)) that send overlay traffic into the WireGuard interfaces. Overlay routes
+ * are in a dedicated table, which is consulted before the host's tables and those of other VPNs:
+ *
+ * <ol>
+ *   <li>WireGuard's own packets bypass the table, so nothing is encrypted twice, whatever the approved routes and peer
+ *       endpoints.
+ *   <li>Packets from this node's overlay address use the table.
+ *   <li>Packets to a manager's underlay address, and a manager's responses, bypass it.
+ *   <li>The host's own more specific routes take precedence. Packets from other nodes to this node's subnets use the
+ *       main table, even if another VPN captures the host's traffic.
+ *   <li>All other packets use the table. Each prefix has a fallback unreachable route there, so nothing leaves
+ *       unencrypted while the interface is missing.
+ * </ol>
+ *
+ * <p>With an exit node, a similar set of rules follows, after other programs' tables, for traffic that only the main
+ * table's default route matches.
+ *
+ * <p>WireGuard's packets are matched by source port, not by fwmark as in wg-quick. A strict reverse path filter then
+ * accepts the replies, because its lookup swaps the ports but has no mark.
+ *
+ * <p>The kernel inserts a rule without a priority, such as wg-quick's, before the second existing rule, which is ours.
+ * Such rules are moved to where they would be without the overlay.
+ *
+ * <p>Rules and routes use {@code protocol kernel}, because by default systemd-networkd removes all others when it
+ * starts.
+ *
+ * <p>Level-triggered and idempotent. Every step fails closed: an unreachable route is added before the rule that needs
+ * it and removed after it. Not thread-safe.
+ */
+public final class PolicyRoutingRules {
+    /**
+     * The routing table for overlay prefixes. No other software is known to use this number: wg-quick starts at 51820
+     * and Tailscale uses 52.
+     */
+    static final int OVERLAY_TABLE = 5181;
+
+    /** The routing table for default routes through an exit node. */
+    static final int EXIT_TABLE = 5182;
+
+    /** The priority of the first overlay rule, ahead of strongSwan's 220 and Tailscale's 5210. */
+    private static final int PREF_WIREGUARD_BYPASS = 181;
+
+    private static final int PREF_OVERLAY_SOURCE = 182;
+    private static final int PREF_MANAGER_BYPASS = 183;
+    private static final int PREF_LOCAL_ROUTES = 184;
+    private static final int PREF_OVERLAY_LOOKUP = 185;
+    private static final int PREF_OVERLAY_END = 189;
+
+    /** The priority of the kernel's rule for the main table. */
+    private static final int PREF_MAIN = 32766;
+
+    private static final int PREF_EXIT_BYPASS = 5180;
+    private static final int PREF_EXIT_LOCAL_ROUTES = 5181;
+    private static final int PREF_EXIT_LOOKUP = 5182;
+    private static final int PREF_EXIT_END = 5183;
+
+    private static final Set<Integer> OWN_PRIORITIES = Set.of(
+            PREF_WIREGUARD_BYPASS,
+            PREF_OVERLAY_SOURCE,
+            PREF_MANAGER_BYPASS,
+            PREF_LOCAL_ROUTES,
+            PREF_OVERLAY_LOOKUP,
+            PREF_OVERLAY_END,
+            PREF_EXIT_BYPASS,
+            PREF_EXIT_LOCAL_ROUTES,
+            PREF_EXIT_LOOKUP,
+            PREF_EXIT_END);
+
+    /** The command suffix for an unreachable route. Its metric ranks it below the routes of both interfaces. */
+    private static final String UNREACHABLE_SUFFIX = " metric 20000 proto kernel table ";
+
+    private static final Pattern RULE = Pattern.compile("^(\\d+):\\s+(.*?)(?: \\[unresolved])?$");
+    private static final Pattern UNREACHABLE_ROUTE = Pattern.compile("^unreachable (\\S+).*");
+    private static final Pattern WIREGUARD_BYPASS_RULE =
+            Pattern.compile("ipproto 17 sport (\\d+) goto " + PREF_OVERLAY_END);
+    private static final Path PROC_IF_INET6 = Path.of("/proc/net/if_inet6");
+
+    private final ProcessRunner runner;
+    private final List<String> interfaces;
+
+    /** The rules and routes that this process has changed, in both address families. */
+    private final Set<String> ownChanges = new HashSet<>();
+
+    /** Creates an instance for the named overlay interfaces, which need not exist. */
+    public PolicyRoutingRules(ProcessRunner runner, List<String> interfaces) {
+        this.runner = runner;
+        this.interfaces = List.copyOf(interfaces);
+    }
+
+    /** A policy routing rule as listed by {@code ip rule show}. */
+    record Rule(int priority, String text) {
+        private String command(String verb) {
+            return "rule " + verb + " pref " + priority + ' ' + text + (verb.equals("add") ? " protocol kernel" : "");
+        }
+
+        private boolean isOverlayLookup() {
+            return priority == PREF_OVERLAY_LOOKUP || priority == PREF_EXIT_LOOKUP;
+        }
+    }
+
+    /**
+     * The policy routing rules and unreachable routes that are installed on the host.
+     *
+     * @param rules the rules at the agent's priorities
+     * @param unreachable the prefixes with an unreachable route in the agent's tables; a /0 is in the exit node table
+     * @param foreignRules all other rules except the one at priority 0, in order
+     */
+    record RoutingState(Set<Rule> rules, Set<Prefix> unreachable, List<Rule> foreignRules) {
+        static RoutingState parse(String text, boolean v4) {
+            Set<Rule> rules = new LinkedHashSet<>();
+            List<Rule> foreignRules = new ArrayList<>();
+            Set<Prefix> unreachable = new TreeSet<>();
+            for (String line : text.lines().map(String::strip).toList()) {
+                Matcher rule = RULE.matcher(line);
+                Matcher route = UNREACHABLE_ROUTE.matcher(line);
+                if (rule.matches()) {
+                    Rule parsed = new Rule(Integer.parseInt(rule.group(1)), normalize(rule.group(2)));
+                    if (OWN_PRIORITIES.contains(parsed.priority())) {
+                        rules.add(parsed);
+                    } else if (parsed.priority() > 0) {
+                        foreignRules.add(parsed);
+                    }
+                } else if (route.matches()) {
+                    unreachable.add(parsePrefix(route.group(1), v4));
+                }
+            }
+            return new RoutingState(rules, unreachable, foreignRules);
+        }
+
+        /**
+         * Returns the changes that move foreign rules, which the kernel inserted ahead of the agent's, to the
+         * priorities that they would otherwise have.
+         */
+        private List<String> foreignRuleMoves() {
+            int newPriority = foreignRules.stream()
+                    .mapToInt(Rule::priority)
+                    .filter(priority -> priority > PREF_OVERLAY_END)
+                    .findFirst()
+                    .orElse(PREF_MAIN);
+            List<String> moves = new ArrayList<>();
+            int oldPriority = PREF_WIREGUARD_BYPASS;
+            for (int i = foreignRules.size() - 1; i >= 0; i--) {
+                Rule rule = foreignRules.get(i);
+                if (rule.priority() == oldPriority - 1) {
+                    oldPriority--;
+                    newPriority--;
+                    moves.add("rule add pref " + newPriority + ' ' + rule.text());
+                    moves.add(rule.command("del"));
+                }
+            }
+            return moves;
+        }
+
+        /**
+         * Replaces protocol names in a rule with numbers and strips the {@code [detached]} flag. Without
+         * /etc/protocols, as in minimal images, {@code ip} neither prints nor accepts protocol names.
+         */
+        private static String normalize(String rule) {
+            return rule.replace(" [detached]", "")
+                    .replace("ipproto udp ", "ipproto 17 ")
+                    .replace("ipproto tcp ", "ipproto 6 ")
+                    .replace("ipproto ipproto-", "ipproto ");
+        }
+
+        private static Prefix parsePrefix(String text, boolean v4) {
+            if (text.equals("default")) {
+                return Prefix.parse(v4 ? "0.0.0.0/0" : "::/0");
+            }
+            return text.indexOf('/') < 0 ? Address.parse(text).toPrefix() : Prefix.parse(text);
+        }
+    }
+
+    /**
+     * Installs the rules for both address families and removes obsolete ones. Rules of another cluster on this host are
+     * left unchanged.
+     *
+     * @return whether this call added the lookup rule for the overlay table
+     * @throws NetworkConfigException if the kernel rejects a change; the routing then fails closed
+     */
+    public boolean apply(RouteConfig config) {
+        boolean activated = false;
+        for (boolean v4 : Files.exists(PROC_IF_INET6) ? new boolean[] {true, false} : new boolean[] {true}) {
+            RoutingState state = show(v4);
+            // Claim the port rules, which an earlier agent process may have added, so that they can be removed later.
+            Set<Rule> bypassRules = new HashSet<>();
+            addWireGuardBypass(config, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, bypassRules);
+            bypassRules.forEach(rule -> ownChanges.add(changeKey(rule.command("add"))));
+            List<String> changes = diff(config, v4, state, ownChanges, interfaces);
+            if (!changes.isEmpty()) {
+                changes.stream().map(PolicyRoutingRules::changeKey).forEach(ownChanges::add);
+                ProcessRunner.Result result = run(v4, changes);
+                // Another process of this node may have made the same changes concurrently.
+                if (!diff(config, v4, show(v4), ownChanges, interfaces).isEmpty()) {
+                    Iproute2Client.checkSuccess(result, "cannot update the policy routing rules");
+                    throw new NetworkConfigException("the kernel did not install the policy routing rules"
+                            + " as requested: Linux 4.17 or newer is required");
+                }
+            }
+            activated |= changes.stream()
+                    .anyMatch(change -> change.startsWith("rule add pref " + PREF_OVERLAY_LOOKUP + ' '));
+        }
+        return activated;
+    }
+
+    private RoutingState show(boolean v4) {
+        List<String> queries =
+                List.of("rule show", "route show table " + OVERLAY_TABLE, "route show table " + EXIT_TABLE);
+        ProcessRunner.Result result = run(v4, queries);
+        if (!result.text().contains("lookup")) {
+            Iproute2Client.checkSuccess(result, "cannot list the policy routing rules");
+        }
+        return RoutingState.parse(result.text(), v4);
+    }
+
+    private ProcessRunner.Result run(boolean v4, List<String> lines) {
+        return runner.run(
+                List.of("ip", "-force", v4 ? "-4" : "-6", "-batch", "-"),
+                (String.join("\n", lines) + "\n").getBytes(StandardCharsets.US_ASCII));
+    }
+
+    /** Returns the rule or route that a change refers to, without the add or delete verb. */
+    private static String changeKey(String change) {
+        return change.replaceFirst("^(rule|route) \\S+ ", "").replace(" protocol kernel", "");
+    }
+
+    /**
+     * Returns the {@code ip} commands that turn the installed rules into the desired ones. Has no side effects.
+     *
+     * @param ownChanges the {@link #changeKey} of each change that this process has made
+     */
+    static List<String> diff(
+            RouteConfig config, boolean v4, RoutingState state, Set<String> ownChanges, List<String> interfaces) {
+        Set<Prefix> unreachable = unreachablePrefixes(config, v4);
+        Set<Rule> desired = desiredRules(config, v4, interfaces);
+        boolean soleOwner = state.rules().stream().allMatch(rule -> mayBeOwnRule(rule, config.wireGuardPorts()));
+        List<String> changes = new ArrayList<>();
+        unreachable.stream()
+                .filter(network -> !state.unreachable().contains(network))
+                .forEach(network -> changes.add("route replace " + unreachableRoute(network)));
+        desired.stream()
+                .filter(rule -> !state.rules().contains(rule))
+                .forEach(rule -> changes.add(rule.command("add")));
+        state.rules().stream()
+                .filter(rule -> !desired.contains(rule))
+                .sorted(Comparator.comparing(rule -> !rule.isOverlayLookup()))
+                .map(rule -> rule.command("del"))
+                .filter(change -> soleOwner || (ownChanges.contains(changeKey(change)) && !isShared(change)))
+                .forEach(changes::add);
+        state.unreachable().stream()
+                .filter(network -> !unreachable.contains(network))
+                .map(network -> "route del " + unreachableRoute(network))
+                .filter(change -> soleOwner || ownChanges.contains(changeKey(change)))
+                .forEach(changes::add);
+        if (!desired.isEmpty()) {
+            changes.addAll(state.foreignRuleMoves());
+        }
+        return changes;
+    }
+
+    private static boolean mayBeOwnRule(Rule rule, Set<Integer> ports) {
+        Matcher matcher = WIREGUARD_BYPASS_RULE.matcher(rule.text());
+        return !matcher.find() || ports.contains(Integer.parseInt(matcher.group(1)));
+    }
+
+    /** Returns whether the change affects a rule that all clusters on this host share. */
+    private static boolean isShared(String change) {
+        return change.contains(" pref " + PREF_OVERLAY_LOOKUP + ' ')
+                || change.contains(" pref " + PREF_OVERLAY_END + ' ');
+    }
+
+    private static String unreachableRoute(Prefix network) {
+        return "unreachable " + network + UNREACHABLE_SUFFIX + (network.length() == 0 ? EXIT_TABLE : OVERLAY_TABLE);
+    }
+
+    private static Set<Prefix> unreachablePrefixes(RouteConfig config, boolean v4) {
+        Set<Prefix> unreachable = new TreeSet<>(config.pools(v4));
+        unreachable.addAll(config.remoteSubnets(v4));
+        if (config.useExitNode()) {
+            unreachable.add(Prefix.parse(v4 ? "0.0.0.0/0" : "::/0"));
+        }
+        return unreachable;
+    }
+
+    /**
+     * Returns the desired rules in insertion order: goto targets first, overlay lookups last. The manager bypass is not
+     * limited to TCP, because the agent uses a UDP socket to find its source address toward a manager.
+     */
+    private static Set<Rule> desiredRules(RouteConfig config, boolean v4, List<String> interfaces) {
+        List<Prefix> overlayPrefixes = Stream.concat(config.pools(v4).stream(), config.remoteSubnets(v4).stream())
+                .toList();
+        Set<Rule> rules = new LinkedHashSet<>();
+        if (!overlayPrefixes.isEmpty()) {
+            rules.add(new Rule(PREF_OVERLAY_END, "from all nop"));
+            addWireGuardBypass(config, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, rules);
+            config.addresses().stream()
+                    .filter(address -> address.isV4() == v4)
+                    .forEach(address ->
+                            rules.add(new Rule(PREF_OVERLAY_SOURCE, "from " + address + " lookup " + OVERLAY_TABLE)));
+            config.managers().stream()
+                    .map(Endpoint::address)
+                    .filter(address -> overlayPrefixes.stream().anyMatch(network -> network.contains(address)))
+                    .forEach(address -> rules.add(new Rule(
+                            PREF_MANAGER_BYPASS, "from all to " + address + " iif lo goto " + PREF_OVERLAY_END)));
+            config.apiPorts()
+                    .forEach(port -> rules.add(new Rule(
+                            PREF_MANAGER_BYPASS,
+                            "from all iif lo ipproto 6 sport " + port + " goto " + PREF_OVERLAY_END)));
+            addLocalRouteRules(config, v4, rules);
+            for (Prefix network : config.localSubnets(v4)) {
+                interfaces.forEach(name -> rules.add(new Rule(
+                        PREF_LOCAL_ROUTES,
+                        "from all to " + show(network) + " iif " + name + " lookup main suppress_prefixlength 0")));
+            }
+            rules.add(new Rule(PREF_OVERLAY_LOOKUP, "from all lookup " + OVERLAY_TABLE));
+        }
+        if (config.useExitNode()) {
+            rules.add(new Rule(PREF_EXIT_END, "from all nop"));
+            addWireGuardBypass(config, PREF_EXIT_BYPASS, PREF_EXIT_END, rules);
+            config.managers().stream()
+                    .filter(manager -> manager.address().isV4() == v4)
+                    .forEach(manager -> rules.add(new Rule(
+                            PREF_EXIT_BYPASS,
+                            "from all to " + manager.address() + " iif lo dport " + manager.port() + " goto "
+                                    + PREF_EXIT_END)));
+            rules.add(new Rule(PREF_EXIT_LOCAL_ROUTES, "from all lookup main suppress_prefixlength 0"));
+            rules.add(new Rule(PREF_EXIT_LOOKUP, "from all lookup " + EXIT_TABLE));
+        }
+        return rules;
+    }
+
+    private static void addWireGuardBypass(RouteConfig config, int priority, int target, Set<Rule> rules) {
+        config.wireGuardPorts()
+                .forEach(port ->
+                        rules.add(new Rule(priority, "from all iif lo ipproto 17 sport " + port + " goto " + target)));
+    }
+
+    /**
+     * Adds the rules that prefer the host's own routes. Within a pool, only directly attached subnets qualify, because
+     * other routes may have been pushed by another VPN. For a subnet route, any main table route that is at least as
+     * specific qualifies.
+     */
+    private static void addLocalRouteRules(RouteConfig config, boolean v4, Set<Rule> rules) {
+        config.attachedSubnetsInPools(v4)
+                .forEach(subnet ->
+                        rules.add(new Rule(PREF_LOCAL_ROUTES, "from all to " + show(subnet) + " lookup main")));
+        for (Prefix network : config.remoteSubnets(v4)) {
+            rules.add(new Rule(
+                    PREF_LOCAL_ROUTES,
+                    "from all to " + show(network) + " lookup main suppress_prefixlength " + (network.length() - 1)));
+        }
+    }
+
+    private static String show(Prefix network) {
+        return network.length() == network.address().bits() ? network.address().toString() : network.toString();
+    }
+}

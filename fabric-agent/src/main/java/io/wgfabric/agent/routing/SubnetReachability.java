@@ -1,0 +1,31 @@
+package io.wgfabric.agent.routing;
+
+import io.wgfabric.agent.system.ProcessRunner;
+import io.wgfabric.api.net.Prefix;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/** Checks whether a subnet router can still reach the subnets that it advertises. */
+public final class SubnetReachability {
+    private static final ProcessRunner RUNNER = new ProcessRunner(List.of());
+
+    private SubnetReachability() {}
+
+    /**
+     * Returns the subnets that have no main table route over a link with carrier. The default route is ignored, because
+     * it remains when the subnet's cable is unplugged. Blocks like {@code WireGuardBackend}.
+     */
+    public static List<Prefix> unreachable(List<Prefix> subnets) {
+        return subnets.stream().filter(subnet -> !isReachable(subnet)).toList();
+    }
+
+    private static boolean isReachable(Prefix subnet) {
+        String queries = "route show root " + subnet + "\nroute show match " + subnet + "\n";
+        return RUNNER.run(
+                        List.of("ip", subnet.isV4() ? "-4" : "-6", "-batch", "-"),
+                        queries.getBytes(StandardCharsets.US_ASCII))
+                .text()
+                .lines()
+                .anyMatch(route -> route.matches("[0-9a-f]*[.:].*") && !route.contains(" linkdown"));
+    }
+}

@@ -1,0 +1,111 @@
+package io.wgfabric.agent.system;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.EnumSet;
+import java.util.Set;
+
+/**
+ * Writes files atomically by writing a temporary file, syncing it, renaming it and syncing the directory. Files are
+ * readable only by their owner, except those written by {@link #writePublic}.
+ */
+public final class AtomicFiles {
+    private static final String OWNER_DIRECTORY = "rwx------";
+    private static final String OWNER_FILE = "rw-------";
+    private static final String PUBLIC_FILE = "rw-r--r--";
+
+    private AtomicFiles() {}
+
+    /** Creates a directory and its parents with mode 0700. Leaves an existing directory unchanged. */
+    public static void createDirectory(Path directory) throws IOException {
+        try {
+            if (!Files.isDirectory(directory)) {
+                Files.createDirectories(
+                        directory,
+                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(OWNER_DIRECTORY)));
+            }
+        } catch (IOException e) {
+            throw withHint(directory, e);
+        }
+    }
+
+    /** Atomically writes the bytes to the file with mode 0600. */
+    public static void write(Path file, byte[] bytes) throws IOException {
+        Path tempFile = file.resolveSibling(file.getFileName() + ".new");
+        try {
+            Files.deleteIfExists(tempFile);
+            Set<StandardOpenOption> options = EnumSet.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+            try (FileChannel channel = FileChannel.open(
+                    tempFile,
+                    options,
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(OWNER_FILE)))) {
+                ByteBuffer buffer = ByteBuffer.wrap(bytes);
+                while (buffer.hasRemaining()) {
+                    channel.write(buffer);
+                }
+                channel.force(true);
+            }
+            Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            Path directory = file.toAbsolutePath().getParent();
+            if (directory != null) {
+                try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+                    channel.force(true);
+                }
+            }
+        } catch (IOException e) {
+            IOException failure = withHint(file, e);
+            try {
+                Files.deleteIfExists(tempFile);
+            } catch (IOException cleanupFailure) {
+                failure.addSuppressed(cleanupFailure);
+            }
+            throw failure;
+        }
+    }
+
+    /**
+     * Atomically writes the text to a world-readable file (mode 0644). Does not sync, so use it only for files that are
+     * rewritten frequently.
+     */
+    public static void writePublic(Path file, String text) throws IOException {
+        Path tempFile = file.resolveSibling(file.getFileName() + ".new");
+        try {
+            Files.deleteIfExists(tempFile);
+            Files.writeString(tempFile, text, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+            // Set the mode explicitly to override the umask. Do not follow links, in case the file was replaced with a
+            // symlink.
+            Files.getFileAttributeView(tempFile, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+                    .setPermissions(PosixFilePermissions.fromString(PUBLIC_FILE));
+            Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        } catch (IOException e) {
+            Files.deleteIfExists(tempFile);
+            throw e;
+        }
+    }
+
+    /** Wraps the exception with a one-line message that names the file and suggests a fix. */
+    private static IOException withHint(Path path, IOException e) {
+        if (e instanceof AccessDeniedException) {
+            return new IOException(
+                    "cannot write " + path
+                            + ": permission denied; run as its owner, or use --data to choose another directory",
+                    e);
+        }
+        String detail = e instanceof FileSystemException fs ? fs.getReason() : e.getMessage();
+        String reason = detail == null ? e.getClass().getSimpleName() : detail;
+        String hint = reason.contains("No space") || reason.contains("quota") ? "free up disk space" : "fix the error";
+        return new IOException(
+                "cannot write " + path + ": " + reason + "; " + hint + ", or use --data to choose another directory",
+                e);
+    }
+}

@@ -1,0 +1,30 @@
+package io.wgfabric.agent.system;
+
+import java.time.Duration;
+
+/**
+ * Exponential backoff for a repeated log message. The delay starts at 3 s and doubles up to 5 minutes. Not thread-safe.
+ */
+public final class LogBackoff {
+    private static final Duration INITIAL_DELAY = Duration.ofSeconds(3);
+    private static final Duration MAX_DELAY = Duration.ofMinutes(5);
+
+    private long sinceNanos;
+    private Duration delay = INITIAL_DELAY;
+
+    /** @param nowNanos the start of the wait, from a monotonic clock */
+    public LogBackoff(long nowNanos) {
+        sinceNanos = nowNanos;
+    }
+
+    /** Returns whether the message is due and, if so, starts the next delay. */
+    public boolean isDue(long nowNanos) {
+        if (nowNanos - sinceNanos < delay.toNanos()) {
+            return false;
+        }
+        sinceNanos = nowNanos;
+        Duration doubled = delay.multipliedBy(2);
+        delay = doubled.compareTo(MAX_DELAY) < 0 ? doubled : MAX_DELAY;
+        return true;
+    }
+}

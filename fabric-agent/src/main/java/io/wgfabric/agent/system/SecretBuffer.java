@@ -1,0 +1,80 @@
+package io.wgfabric.agent.system;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** A bounded, growable byte buffer for secrets that zeroes every array it discards. Thread-safe. */
+public final class SecretBuffer {
+    private final int maxBytes;
+    private byte[] bytes = new byte[4096];
+    private int length;
+    private boolean overflowed;
+
+    /** Creates a buffer that drops input beyond {@code maxBytes}. */
+    public SecretBuffer(int maxBytes) {
+        this.maxBytes = maxBytes;
+    }
+
+    public void append(byte[] chunk, int count) {
+        append(chunk, 0, count);
+    }
+
+    public synchronized void append(byte[] chunk, int offset, int count) {
+        if (overflowed || count > maxBytes - length) {
+            overflowed = true;
+            return;
+        }
+        if (length + count > bytes.length) {
+            byte[] larger = Arrays.copyOf(bytes, Math.max(length + count, Math.min(maxBytes, 2 * bytes.length)));
+            Arrays.fill(bytes, (byte) 0);
+            bytes = larger;
+        }
+        System.arraycopy(chunk, offset, bytes, length, count);
+        length += count;
+    }
+
+    /** Appends non-secret text. */
+    public SecretBuffer append(String text) {
+        byte[] ascii = text.getBytes(StandardCharsets.US_ASCII);
+        append(ascii, ascii.length);
+        return this;
+    }
+
+    /** Appends a secret and zeroes the source array. */
+    public SecretBuffer appendAndWipe(byte[] secret) {
+        append(secret, secret.length);
+        Arrays.fill(secret, (byte) 0);
+        return this;
+    }
+
+    public synchronized boolean isEmpty() {
+        return length == 0;
+    }
+
+    public synchronized boolean endsWith(byte[] suffix) {
+        return length >= suffix.length
+                && Arrays.equals(bytes, length - suffix.length, length, suffix, 0, suffix.length);
+    }
+
+    public synchronized boolean hasOverflowed() {
+        return overflowed;
+    }
+
+    /** Empties the buffer and returns its content, which the caller must zero, or null if it overflowed. */
+    public synchronized byte @Nullable [] drain() {
+        byte[] content = overflowed ? null : Arrays.copyOf(bytes, length);
+        Arrays.fill(bytes, (byte) 0);
+        length = 0;
+        return content;
+    }
+
+    /** Empties a buffer that must not have overflowed and returns its content, which the caller must zero. */
+    public byte[] drainOrThrow() {
+        byte[] content = drain();
+        if (content == null) {
+            throw new IllegalStateException("buffer content exceeds " + maxBytes + " bytes");
+        }
+        return content;
+    }
+}

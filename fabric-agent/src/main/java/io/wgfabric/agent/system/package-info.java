@@ -1,0 +1,5 @@
+/** Access to the operating system: subprocesses, atomic file writes and UDP ports. */
+@NullMarked
+package io.wgfabric.agent.system;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,99 @@
+package io.wgfabric.agent.underlay;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.node.NodeEndpoints;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Discovers the endpoints that this node advertises: its local addresses and the reflexive (NAT) endpoint of its
+ * WireGuard port, as observed by managers. Performs no I/O; not thread-safe.
+ */
+public final class EndpointDiscovery {
+    /**
+     * The number of observations to compare, which is enough to detect endpoint-dependent NAT mapping (RFC 5780 section
+     * 4.3).
+     */
+    private static final int MAX_OBSERVATIONS = 2;
+
+    private final Map<String, Endpoint> observations = new TreeMap<>();
+    private @Nullable NodeEndpoints candidate;
+    private int cursor;
+
+    /** Records the endpoint that a manager observed for this node. A null endpoint is ignored. */
+    public void observe(String manager, @Nullable Endpoint endpoint) {
+        if (endpoint == null || endpoint.equals(observations.get(manager))) {
+            return;
+        }
+        if (observations.containsKey(manager) || observations.size() == MAX_OBSERVATIONS) {
+            // The endpoint has changed, so the other managers' observations are stale.
+            observations.clear();
+        }
+        observations.put(manager, endpoint);
+    }
+
+    /** Drops the observations of managers that are not in the list. */
+    public void retain(List<String> managers) {
+        observations.keySet().retainAll(managers);
+    }
+
+    public boolean hasObservations() {
+        return !observations.isEmpty();
+    }
+
+    /** Returns a manager to query for a second observation, or empty if none is needed. */
+    public Optional<String> nextManagerToQuery(List<String> managers, List<Address> localAddresses) {
+        boolean behindNat =
+                observations.values().stream().anyMatch(observed -> !localAddresses.contains(observed.address()));
+        List<String> others = managers.stream()
+                .filter(manager -> !observations.containsKey(manager))
+                .toList();
+        if (!behindNat || observations.size() == MAX_OBSERVATIONS || others.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(others.get(cursor++ % others.size()));
+    }
+
+    /**
+     * Returns the endpoints to report, if they differ from the published ones.
+     *
+     * @param localAddresses this host's addresses
+     * @param detectNat whether to detect a NAT; false if the operator configured the advertised address
+     * @param published the currently published endpoints
+     * @return empty if nothing changed or the change was seen only once, which suppresses flapping
+     */
+    public Optional<NodeEndpoints> pollUpdate(
+            List<Address> localAddresses, boolean detectNat, NodeEndpoints published) {
+        NodeEndpoints.ReflexiveCandidate reflexive =
+                detectNat ? reflexive(localAddresses, published.reflexive()) : null;
+        NodeEndpoints current =
+                new NodeEndpoints(localAddresses, published.mainPort(), published.sparePort(), reflexive);
+        boolean confirmed = current.equals(candidate);
+        candidate = current;
+        return confirmed && !current.equals(published) ? Optional.of(current) : Optional.empty();
+    }
+
+    /** Returns whether the next call to {@link #pollUpdate} would return an update if nothing else changed. */
+    public boolean hasPendingUpdate(NodeEndpoints published) {
+        return candidate != null && !candidate.equals(published);
+    }
+
+    private NodeEndpoints.@Nullable ReflexiveCandidate reflexive(
+            List<Address> localAddresses, NodeEndpoints.@Nullable ReflexiveCandidate published) {
+        if (observations.isEmpty()) {
+            return published;
+        }
+        List<Endpoint> external = observations.values().stream()
+                .filter(observed -> !localAddresses.contains(observed.address()))
+                .toList();
+        if (external.isEmpty()) {
+            return null;
+        }
+        boolean independent = external.stream().distinct().count() == 1;
+        return new NodeEndpoints.ReflexiveCandidate(external.get(0), independent);
+    }
+}

@@ -1,0 +1,119 @@
+package io.wgfabric.agent.underlay;
+
+import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.wireguard.DesiredNetwork;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.netmap.Netmap;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the non-overlay subnets that are attached to this host. Only one thread may refresh it at a time; any thread
+ * may read it.
+ */
+public final class LocalNetworkMonitor {
+    private static final Logger LOGGER = System.getLogger(LocalNetworkMonitor.class.getName());
+    private static final Path IPV4_SYSCTL = Path.of("/proc/sys/net/ipv4/conf");
+    private static final Path IPV6_SYSCTL = Path.of("/proc/sys/net/ipv6/conf");
+
+    /** The number of nodes whose routes are looked up in each leak check. */
+    private static final int LEAK_CHECK_BATCH = 4;
+
+    private final @Nullable String interfaceName;
+    private volatile Set<Prefix> attached = Set.of();
+    private volatile Set<Prefix> physicalNetworks = Set.of();
+    private boolean warnedAboutIpv6;
+    private String lastLeak = "";
+    private int cursor;
+    private List<HostNetworks.PoolOverlap> overlaps = List.of();
+
+    /** @param interfaceName the overlay interface, or null if the node has none, which disables monitoring */
+    public LocalNetworkMonitor(@Nullable String interfaceName) {
+        this.interfaceName = interfaceName;
+    }
+
+    /** Logs a warning once if packets to other nodes bypass the overlay. Each call checks a few nodes, round-robin. */
+    public void checkRouteLeaks(Netmap netmap, NodeId self) {
+        List<Netmap.Member> nodes = netmap.agents();
+        Set<NodeId> batch = new HashSet<>(Set.of(self));
+        cursor += lastLeak.isEmpty() ? LEAK_CHECK_BATCH : 0;
+        for (int i = 0; i < Math.min(LEAK_CHECK_BATCH, nodes.size()); i++) {
+            batch.add(nodes.get(Math.floorMod(cursor + i, nodes.size())).id());
+        }
+        String leak = hasHostInterface()
+                ? HostNetworks.findRouteLeak(netmap.filterMembers(member -> batch.contains(member.id())), self)
+                        .orElse("")
+                : "";
+        if (!leak.isEmpty() && !leak.equals(lastLeak)) {
+            LOGGER.log(Level.WARNING, leak);
+        }
+        lastLeak = leak;
+    }
+
+    /** Rereads the attached subnets and logs each new overlap with the pools, since either can change at any time. */
+    public void refresh(List<Prefix> pools) {
+        if (interfaceName == null) {
+            return;
+        }
+        Set<String> overlayInterfaces = WireGuardBackends.allInterfaces(interfaceName);
+        List<HostNetworks.AttachedAddress> addresses = HostNetworks.attached();
+        attached = HostNetworks.networks(addresses, overlayInterfaces);
+        physicalNetworks = HostNetworks.physicalNetworks(addresses, overlayInterfaces);
+        List<HostNetworks.PoolOverlap> current = HostNetworks.overlaps(pools, addresses, overlayInterfaces);
+        for (String message : HostNetworks.describeChanges(overlaps, current)) {
+            LOGGER.log(Level.WARNING, message);
+        }
+        overlaps = current;
+    }
+
+    /**
+     * Returns whether the overlay interface exists on this host, which it does not with an application-provided tunnel.
+     */
+    public boolean hasHostInterface() {
+        return interfaceName != null && Files.exists(IPV4_SYSCTL.resolve(interfaceName));
+    }
+
+    /** Returns the desired network without IPv6 if IPv6 is currently disabled on this host. */
+    public DesiredNetwork restrictToSupported(DesiredNetwork desired) {
+        boolean needsIpv6 = !desired.addresses().stream().allMatch(Address::isV4);
+        boolean ipv6Disabled = needsIpv6
+                && interfaceName != null
+                && HostNetworks.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackends.allInterfaces(interfaceName));
+        if (ipv6Disabled && !warnedAboutIpv6) {
+            LOGGER.log(
+                    Level.WARNING,
+                    "IPv6 is disabled on this host (net.ipv6.conf.default.disable_ipv6);"
+                            + " using only IPv4 on the overlay");
+        }
+        warnedAboutIpv6 = ipv6Disabled;
+        return ipv6Disabled ? desired.withoutIpv6() : desired;
+    }
+
+    /** Returns the current addresses of this host, excluding overlay addresses. */
+    public Set<Address> addresses() {
+        Set<String> overlayInterfaces =
+                interfaceName == null ? Set.of() : WireGuardBackends.allInterfaces(interfaceName);
+        return HostNetworks.attached().stream()
+                .filter(entry -> !overlayInterfaces.contains(entry.interfaceName()))
+                .map(HostNetworks.AttachedAddress::address)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    public Set<Prefix> attached() {
+        return attached;
+    }
+
+    /** Returns the subnets attached to non-tunnel interfaces. */
+    public Set<Prefix> physicalNetworks() {
+        return physicalNetworks;
+    }
+}

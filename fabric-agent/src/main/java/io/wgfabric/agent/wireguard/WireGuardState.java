@@ -1,8 +1,0 @@
-package io.wgfabric.agent.wireguard;
-
-import io.wgfabric.api.PublicKey;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-
-/** The public key, listen port (0 if none) and peers that WireGuard reports for an interface. */
-record WireGuardState(@Nullable PublicKey publicKey, int listenPort, Map<PublicKey, ActualPeer> peers) {}

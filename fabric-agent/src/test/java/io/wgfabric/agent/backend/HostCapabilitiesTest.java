@@ -1,0 +1,48 @@
+package io.wgfabric.agent.backend;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.net.NetworkInterface;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Locale;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class HostCapabilitiesTest {
+    private static final String NAME = "wgq7";
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path tempDir;
+
+    @Test
+    void detectsImplementationOnlyIfExecutable() throws Exception {
+        Path program = tempDir.resolve("wireguard");
+        assertFalse(
+                WireGuardBackends.detectCapabilities(NAME, program.toString()).hasUserspace());
+        Files.writeString(program, "#!/bin/sh\n");
+        assertFalse(
+                WireGuardBackends.detectCapabilities(NAME, program.toString()).hasUserspace());
+        Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
+
+        WireGuardBackends.HostCapabilities capabilities =
+                WireGuardBackends.detectCapabilities(NAME, program.toString());
+
+        assertTrue(capabilities.hasUserspace());
+        assertEquals(program.toString(), capabilities.implementation());
+        assertEquals(Files.exists(Path.of("/dev/net/tun")), capabilities.hasTun());
+    }
+
+    @Test
+    void detectionLeavesNoInterfaceBehind() throws Exception {
+        var unused = WireGuardBackends.detectCapabilities(NAME, "wireguard-go");
+
+        assertNull(NetworkInterface.getByName(NAME));
+        assertNull(NetworkInterface.getByName(String.format(Locale.ROOT, "wgp%08x", NAME.hashCode())));
+    }
+}

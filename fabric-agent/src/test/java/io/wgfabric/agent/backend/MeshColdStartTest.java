@@ -1,0 +1,25 @@
+package io.wgfabric.agent.backend;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.wgfabric.agent.wireguard.HandshakePacer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Tests a simultaneous start of more nodes than the handshake concurrency limit. Run {@link MeshColdStartBenchmark}
+ * manually for larger meshes.
+ */
+@Tag("host")
+class MeshColdStartTest {
+    private static final int NODES = HandshakePacer.MAX_CONCURRENT + 4;
+
+    @Test
+    @Timeout(180)
+    void allPairsConnectAfterSimultaneousStart() throws Exception {
+        WireGuardTestbed.open().close();
+        MeshColdStartBenchmark.Result result = MeshColdStartBenchmark.run(NODES, true);
+        assertEquals(NODES * (NODES - 1), result.connected(), result::toString);
+    }
+}

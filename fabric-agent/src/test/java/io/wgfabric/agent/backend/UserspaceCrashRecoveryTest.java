@@ -1,0 +1,139 @@
+package io.wgfabric.agent.backend;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.wireguard.ActualInterface;
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.agent.wireguard.DesiredNetwork;
+import io.wgfabric.agent.wireguard.KeyRotationStage;
+import io.wgfabric.agent.wireguard.ReconcilePlan;
+import io.wgfabric.agent.wireguard.Reconciler;
+import io.wgfabric.api.net.PublicKey;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.TreeMap;
+import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Crashes the agent after each change of a key rotation on real WireGuard, and checks that it recovers to the same
+ * state.
+ */
+@Timeout(600)
+@Tag("host")
+class UserspaceCrashRecoveryTest {
+    private WireGuardTestbed testbed;
+
+    @BeforeEach
+    void openTestbed() {
+        testbed = WireGuardTestbed.open();
+    }
+
+    @AfterEach
+    void closeTestbed() {
+        if (testbed != null) {
+            testbed.close();
+        }
+    }
+
+    @Test
+    void convergesToSameStateAfterAnyCrash() throws Exception {
+        WireGuardTestbed.Node node = testbed.add("n");
+        WireGuardTestbed.Node peer = testbed.add("p");
+        node.ownKeys.addAll(KeyRotationStage.keys());
+        peer.ownKeys.addAll(KeyRotationStage.keys());
+        int crashes = crashAfterEachChange(KeyRotationStage.INITIAL, null, node, peer);
+        WireGuardTestbed.PingStream forward =
+                node.startPing(KeyRotationStage.INITIAL.peerState().addresses().get(0));
+        WireGuardTestbed.PingStream reverse =
+                peer.startPing(KeyRotationStage.INITIAL.peerState().peers().get(0).allowedIps().stream()
+                        .findFirst()
+                        .orElseThrow()
+                        .address());
+        KeyRotationStage previous = KeyRotationStage.INITIAL;
+        for (KeyRotationStage stage : List.of(KeyRotationStage.values()).subList(1, KeyRotationStage.values().length)) {
+            crashes += crashAfterEachChange(stage, previous, node, peer);
+            previous = stage;
+        }
+        assertTrue(crashes > 25, "expected more than 25 crashes, got " + crashes);
+        for (WireGuardTestbed.PingStream ping : List.of(forward, reverse)) {
+            WireGuardTestbed.PingStats stats = ping.stop();
+            assertTrue(stats.sent() > 100, "expected more than 100 pings to be sent");
+            assertEquals(0, stats.lost(), "pings lost out of " + stats.sent());
+        }
+    }
+
+    /** Crashes the agent once after each change that leads to a stage, and returns the number of crashes. */
+    private static int crashAfterEachChange(
+            KeyRotationStage stage,
+            @Nullable KeyRotationStage previous,
+            WireGuardTestbed.Node node,
+            WireGuardTestbed.Node peer)
+            throws Exception {
+        boolean crashed = true;
+        int changes = 0;
+        ActualNetwork expected = null;
+        for (; crashed; changes++) {
+            if (previous == null) {
+                node.backend().tearDown();
+            } else {
+                converge(previous, node, peer);
+            }
+            reconcile(stage.peerState(), peer);
+            crashed = CrashingAgentProcess.runUntilCrash(node, stage, peer.underlay, changes);
+            converge(stage, node, peer);
+            ActualNetwork finalState = withoutCounters(node.backend().read());
+            if (expected != null) {
+                assertEquals(expected, finalState, stage + ", crash after " + changes + " changes");
+            }
+            expected = finalState;
+        }
+        return changes - 1;
+    }
+
+    private static void converge(KeyRotationStage stage, WireGuardTestbed.Node node, WireGuardTestbed.Node peer) {
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(45))
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(20))
+                .until(() -> {
+                    boolean converged = reconcile(stage.peerState(), peer);
+                    return reconcile(stage.nodeState(peer.underlay), node) && converged;
+                });
+    }
+
+    private static boolean reconcile(DesiredNetwork desired, WireGuardTestbed.Node node) {
+        ReconcilePlan plan = Reconciler.reconcile(desired, node.backend().read(), Instant.now());
+        node.backend().apply(plan.changes());
+        node.backend().applyRouting(WireGuardTestbed.routeConfig(desired));
+        return plan.isConverged();
+    }
+
+    private static ActualNetwork withoutCounters(ActualNetwork network) {
+        return new ActualNetwork(withoutCounters(network.main()), withoutCounters(network.spare()));
+    }
+
+    private static ActualInterface withoutCounters(ActualInterface iface) {
+        TreeMap<PublicKey, ActualPeer> peers = new TreeMap<>();
+        iface.peers()
+                .forEach((key, peer) -> peers.put(
+                        key, new ActualPeer(peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), null, 0, 0)));
+        return new ActualInterface(
+                iface.exists(),
+                iface.up(),
+                iface.mtu(),
+                iface.publicKey(),
+                iface.listenPort(),
+                iface.addresses(),
+                peers,
+                iface.routes());
+    }
+}

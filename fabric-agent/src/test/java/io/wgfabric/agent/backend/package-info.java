@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.agent.backend;
+
+import org.jspecify.annotations.NullMarked;

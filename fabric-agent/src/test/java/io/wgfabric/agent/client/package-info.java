@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.agent.client;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,202 @@
+package io.wgfabric.agent.dns;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.Selector;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.xbill.DNS.DClass;
+import org.xbill.DNS.Flags;
+import org.xbill.DNS.Message;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.Rcode;
+import org.xbill.DNS.Record;
+import org.xbill.DNS.Section;
+import org.xbill.DNS.SimpleResolver;
+import org.xbill.DNS.Type;
+
+/**
+ * Tests the DNS server over real sockets on loopback addresses. Node 1 is a hub, node 2 may reach node 3, and no node
+ * may reach node 4.
+ */
+final class DnsServerTest {
+    private static final DnsSettings DNS = new DnsSettings(
+            "fabric.internal",
+            List.of(record("www", "n3"), record("both", "n3"), record("both", "192.0.2.1"), record("gone", "n9")));
+
+    private final String net = "127.77." + ThreadLocalRandom.current().nextInt(256) + ".";
+    private final List<DnsServer> servers = new ArrayList<>();
+
+    private static DnsRecord record(String name, String target) {
+        return new DnsRecord(new NodeName(name), target);
+    }
+
+    private Endpoint endpoint(int node) {
+        return new Endpoint(Address.parse(net + node), DnsServer.PORT);
+    }
+
+    /** Starts the hub's DNS server with a netmap of the given nodes. */
+    private void start(DnsSettings dns, int... nodes) throws IOException {
+        NodeKeys keys = new NodeKeys(
+                PrivateKey.generate(new SecureRandom()).publicKey(),
+                PrivateKey.generate(new SecureRandom()).publicKey());
+        NodeEndpoints underlay = new NodeEndpoints(List.of(Address.parse("192.0.2.9")), 51_820, 51_821);
+        List<Member> members = IntStream.of(nodes)
+                .mapToObj(n -> new Member(
+                        NodeId.of(n),
+                        new NodeName("n" + n),
+                        n == 1 ? Role.MGMT : Role.PEER,
+                        List.of(endpoint(n).address(), Address.parse("fd00::" + n)),
+                        keys,
+                        underlay,
+                        Instant.EPOCH,
+                        null,
+                        null))
+                .toList();
+        AccessRule rule = new AccessRule(List.of(Selector.parse("node:n2")), List.of(Selector.parse("node:n3")), null);
+
+        Netmap netmap = new Netmap(
+                ClusterId.of(1),
+                1,
+                Revision.ZERO,
+                1_420,
+                List.of(Prefix.parse(net + "0/24")),
+                members,
+                null,
+                null,
+                Topology.HUB,
+                null,
+                List.of(rule),
+                dns,
+                null);
+        servers.add(new DnsServer(endpoint(1), () -> new DnsServer.DnsConfig(netmap, List.of())));
+    }
+
+    @AfterEach
+    void close() {
+        servers.forEach(DnsServer::close);
+    }
+
+    private static Message query(String question) {
+        String[] words = question.split(" ", -1);
+        return Message.newQuery(
+                Record.newRecord(Name.fromConstantString(words[0] + "."), Type.value(words[1]), DClass.IN));
+    }
+
+    private InetSocketAddress socket(int node, int port) {
+        return new InetSocketAddress(endpoint(node).address().toInetAddress(), port);
+    }
+
+    /**
+     * Returns the response code and record data for a query. The client retries over TCP if the response is truncated.
+     */
+    private String resolve(int from, String question) throws IOException {
+        SimpleResolver client = new SimpleResolver(socket(1, DnsServer.PORT));
+        client.setLocalAddress(socket(from, 0));
+        Message response = client.send(query(question));
+        return Stream.concat(
+                        Stream.of(Rcode.string(response.getRcode())),
+                        response.getSection(Section.ANSWER).stream().map(Record::rdataToString))
+                .collect(Collectors.joining(" "))
+                .replace(net, "#");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        1 | N4.Fabric.Internal A    | NOERROR #4
+        1 | n4.fabric.internal AAAA | NOERROR fd00:0:0:0:0:0:0:4
+        1 | n4.fabric.internal MX   | NOERROR
+        1 | fabric.internal A       | NOERROR
+        1 | www.fabric.internal A   | NOERROR n3.fabric.internal. #3
+        1 | both.fabric.internal A  | NOERROR #3 192.0.2.1
+        1 | gone.fabric.internal A  | NXDOMAIN
+        1 | 4.@ PTR                 | NOERROR n4.fabric.internal.
+        1 | 9.@ PTR                 | NXDOMAIN
+        1 | example.org A           | REFUSED
+        2 | n3.fabric.internal A    | NOERROR #3
+        2 | n4.fabric.internal A    | NXDOMAIN
+        2 | 4.@ PTR                 | NXDOMAIN
+        4 | www.fabric.internal A   | NXDOMAIN
+        2 | a.corp.example A        | REFUSED
+        1 | a.corp.example A        | SERVFAIL
+        """)
+    void hubResolvesOnlyNamesVisibleToClient(int from, String question, String expected) throws IOException {
+        start(DNS.withUpstream(new DnsSettings.Upstream("corp.example", List.of(endpoint(9)))), 1, 2, 3, 4);
+        assertEquals(expected, resolve(from, question.replace("@", net.split("\\.", -1)[2] + ".77.127.in-addr.arpa")));
+    }
+
+    @Test
+    void portIsFreeWhenCloseReturns() throws IOException {
+        for (int i = 0; i < 200; i++) {
+            start(DNS, 1);
+            assertEquals("NOERROR #1", resolve(1, "n1.fabric.internal A"));
+            servers.remove(0).close();
+        }
+    }
+
+    @Test
+    void largeResponseFallsBackToTcp() throws IOException {
+        start(
+                new DnsSettings(
+                        "fabric.internal",
+                        IntStream.range(0, 200)
+                                .mapToObj(n -> record("many", "192.0.2." + n))
+                                .toList()),
+                1);
+        assertEquals(201, resolve(1, "many.fabric.internal A").split(" ", -1).length);
+    }
+
+    @Test
+    void ignoresNonMembersAndMalformedQueries() throws IOException {
+        start(DNS, 1, 2, 3, 4);
+        byte[] valid = query("n3.fabric.internal A").toWire();
+        Message response = query("n3.fabric.internal A");
+        response.getHeader().setFlag(Flags.QR);
+        try (DatagramChannel nonMember = DatagramChannel.open().bind(socket(9, 0));
+                DatagramChannel member = DatagramChannel.open().bind(socket(2, 0))) {
+            nonMember.send(ByteBuffer.wrap(valid), socket(1, DnsServer.PORT));
+            member.send(ByteBuffer.wrap(response.toWire()), socket(1, DnsServer.PORT));
+            for (int length = 0; length < valid.length; length++) {
+                member.send(ByteBuffer.wrap(valid, 0, length), socket(1, DnsServer.PORT));
+            }
+            // Datagrams are served in order, so all earlier ones have been processed once this query returns.
+            assertEquals("NOERROR #3", resolve(2, "n3.fabric.internal A"));
+            for (DatagramChannel channel : List.of(nonMember, member)) {
+                channel.configureBlocking(false);
+                assertNull(channel.receive(ByteBuffer.allocate(512)));
+            }
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package io.wgfabric.agent.firewall;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.wgfabric.agent.backend.WireGuardTestbed;
+import io.wgfabric.agent.system.ProcessRunner;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.access.FilterRule;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Measures TCP throughput without a packet filter and with increasing numbers of rules. The link is in-kernel, so the
+ * filter is the only significant cost. Requires root, nft and iperf3.
+ */
+@Tag("benchmark")
+class PacketFilterThroughputTest {
+    private static final Pattern RECEIVED = Pattern.compile("([0-9.]+) Gbits/sec +receiver");
+    private static final int PORT = 5_201;
+
+    private static PacketFilter.Config config(WireGuardTestbed.Node server, WireGuardTestbed.Node client, int count) {
+        List<FilterRule> rules = new ArrayList<>();
+        for (int i = 1; i < count; i++) {
+            Prefix from = Prefix.parse("10.8.0.0/16").at(i).toPrefix();
+            rules.add(new FilterRule(List.of(from), null, List.of(PortRange.parse("tcp/" + (10_000 + i)))));
+        }
+        rules.add(new FilterRule(List.of(client.underlay.toPrefix()), null, List.of(PortRange.parse("tcp/" + PORT))));
+        return new PacketFilter.Config(
+                rules, List.of(server.underlay), List.of(), List.of(), Set.of(), Set.of(51_819), List.of(), null);
+    }
+
+    @Test
+    void measuresThroughputByRuleCount() {
+        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
+            WireGuardTestbed.Node server = testbed.add("s");
+            WireGuardTestbed.Node client = testbed.add("c");
+            server.run("iperf3", "-s", "-D");
+            NftablesFirewall firewall = new NftablesFirewall(new ProcessRunner(server.prefix()));
+            PacketFilter filter = new PacketFilter(firewall, "eth0", Set.of("eth0"));
+            for (int round = 0; round < 3; round++) {
+                for (int count : new int[] {0, 1, 10, 100, 1_000}) {
+                    assertEquals("", filter.apply(count == 0 ? null : config(server, client, count)));
+                    String text = client.run("iperf3", "-t", "2", "-c", server.underlay.toString());
+                    Matcher received = RECEIVED.matcher(text);
+                    System.out.printf("%4d rules  %s Gbit/s%n", count, received.find() ? received.group(1) : text);
+                }
+            }
+            firewall.release();
+        }
+    }
+}

@@ -1,0 +1,136 @@
+package io.wgfabric.agent.metrics;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.wgfabric.agent.wireguard.ActualInterface;
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.PairReport;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class NodeMetricsTest {
+    private static final Instant NOW = Instant.ofEpochSecond(1_700_000_000);
+
+    private static NodeMetrics metrics(String backend, PeerStats stats, boolean withTimestamps) {
+        return new NodeMetrics(
+                "0.1.0",
+                backend,
+                false,
+                stats,
+                new TrafficCounter.ByteTotals(4_000_000_000L, 7),
+                new StateVersion(2, new Revision(9)),
+                withTimestamps ? NOW.minusSeconds(3600) : null,
+                withTimestamps ? NOW.minusSeconds(2) : null,
+                NOW.plusSeconds(86_400),
+                1,
+                3,
+                5,
+                NOW);
+    }
+
+    private static Map<String, String> samples(NodeMetrics metrics) {
+        return metrics.text()
+                .lines()
+                .filter(line -> !line.startsWith("#"))
+                .map(line -> line.substring("fabric_agent_".length()))
+                .collect(Collectors.toMap(
+                        line -> line.substring(0, line.lastIndexOf(' ')),
+                        line -> line.substring(line.lastIndexOf(' ') + 1)));
+    }
+
+    @Test
+    void exportsEachMetricOnce() {
+        PeerStats stats = new PeerStats(
+                2,
+                null,
+                List.of(
+                        PairReport.direct(NodeId.of(1), 12L),
+                        PairReport.direct(NodeId.of(2), 90L),
+                        PairReport.direct(NodeId.of(3), null),
+                        PairReport.relayed(NodeId.of(4), NodeId.of(1))));
+
+        assertEquals(
+                Map.ofEntries(
+                        Map.entry("info{version=\"0.1.0\",backend=\"kernel 6.1\"}", "1"),
+                        Map.entry("quarantined", "0"),
+                        Map.entry("pairs{path=\"direct\"}", "2"),
+                        Map.entry("pairs{path=\"relayed\"}", "1"),
+                        Map.entry("pairs{path=\"none\"}", "1"),
+                        Map.entry("sessions", "2"),
+                        Map.entry("oldest_handshake_timestamp_seconds", "1699999910"),
+                        Map.entry("received_bytes_total", "4000000000"),
+                        Map.entry("sent_bytes_total", "7"),
+                        Map.entry("configuration_epoch", "2"),
+                        Map.entry("configuration_revision", "9"),
+                        Map.entry("configuration_timestamp_seconds", "1699996400"),
+                        Map.entry("configuration_refusals_total", "1"),
+                        Map.entry("heard_timestamp_seconds", "1699999998"),
+                        Map.entry("streams_total", "5"),
+                        Map.entry("rotations_total", "3"),
+                        Map.entry("certificate_expiry_timestamp_seconds", "1700086400")),
+                samples(metrics("kernel 6.1", stats, true)));
+    }
+
+    @Test
+    void omitsAbsentValues() {
+        Map<String, String> values = samples(metrics("kernel", PeerStats.NONE, false));
+
+        assertEquals("0", values.get("pairs{path=\"direct\"}"));
+        for (String name : List.of("oldest_handshake", "configuration", "heard")) {
+            assertFalse(values.containsKey(name + "_timestamp_seconds"), name);
+        }
+    }
+
+    @Test
+    void escapesLabelValues() {
+        assertEquals(
+                "1",
+                samples(metrics("a\"} 2\n\\b", PeerStats.NONE, false))
+                        .get("info{version=\"0.1.0\",backend=\"a\\\"} 2\\n\\\\b\"}"));
+    }
+
+    private static ActualNetwork networkWithReceived(Map<Integer, Long> received) {
+        Map<PublicKey, ActualPeer> peers = received.entrySet().stream()
+                .collect(Collectors.toMap(
+                        entry -> {
+                            byte[] key = new byte[PublicKey.BYTES];
+                            key[0] = entry.getKey().byteValue();
+                            return PublicKey.of(key);
+                        },
+                        entry -> new ActualPeer(Set.of(), null, 0, null, entry.getValue(), 0)));
+        ActualInterface slot = new ActualInterface(true, true, 1420, null, 51820, Set.of(), peers, Map.of());
+        return new ActualNetwork(slot, ActualInterface.absent());
+    }
+
+    @Test
+    void byteCountersNeverDecreaseWhenPeersLeave() {
+        TrafficCounter counter = new TrafficCounter();
+
+        assertEquals(
+                0,
+                counter.update(networkWithReceived(Map.of(1, 1000L, 2, 50L))).received(),
+                "the first sample only sets the baseline");
+        assertEquals(
+                7, counter.update(networkWithReceived(Map.of(1, 1002L, 2, 55L))).received());
+        assertEquals(
+                7, counter.update(networkWithReceived(Map.of(2, 55L))).received(), "total after node 1 is removed");
+        assertEquals(
+                27,
+                counter.update(networkWithReceived(Map.of(2, 55L, 3, 20L))).received(),
+                "total after node 3 is added");
+        assertEquals(
+                30,
+                counter.update(networkWithReceived(Map.of(2, 3L, 3, 20L))).received(),
+                "total after the entry of node 2 is recreated");
+    }
+}

@@ -1,0 +1,131 @@
+package io.wgfabric.agent.metrics;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.wgfabric.agent.paths.PeerPath;
+import io.wgfabric.agent.wireguard.ActualInterface;
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.PairReport;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.wire.Heartbeat.TrafficStats;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class PeerStatsTest {
+    private static final Instant NOW = Instant.parse("2026-01-02T03:04:05Z");
+
+    private static ActualInterface slot(ActualPeer... peers) {
+        Map<PublicKey, ActualPeer> byKey = new HashMap<>();
+        for (ActualPeer peer : peers) {
+            byte[] key = new byte[PublicKey.BYTES];
+            key[0] = (byte) (byKey.size() + 1);
+            byKey.put(PublicKey.of(key), peer);
+        }
+        return new ActualInterface(true, true, 1420, null, 51820, Set.of(), byKey, Map.of());
+    }
+
+    private static ActualPeer peer(@Nullable Instant handshake, long received, long sent) {
+        return new ActualPeer(Set.of(), null, 0, handshake, received, sent);
+    }
+
+    @Test
+    void countsBothInterfacesAndExcludesDeadSessionsFromOldestAge() {
+        Instant fresh = NOW.minusSeconds(3);
+        Instant recent = NOW.minusSeconds(120);
+        Instant expired = NOW.minus(Duration.ofHours(5));
+
+        PeerStats stats = PeerStats.of(
+                new ActualNetwork(
+                        slot(peer(recent, 10, 1), peer(expired, 20, 2), peer(null, 0, 4)), slot(peer(fresh, 40, 8))),
+                NOW);
+
+        assertEquals(new PeerStats(1, new TrafficStats(3L, 120L, 70, 15), List.of()), stats);
+    }
+
+    @Test
+    void omitsAgesWithoutHandshakes() {
+        PeerStats stats = PeerStats.of(new ActualNetwork(slot(peer(null, 0, 92)), ActualInterface.absent()), NOW);
+
+        assertEquals(new PeerStats(0, new TrafficStats(null, null, 0, 92), List.of()), stats);
+    }
+
+    @Test
+    void futureHandshakeHasAgeZero() {
+        PeerStats stats =
+                PeerStats.of(new ActualNetwork(slot(peer(NOW.plusSeconds(9), 1, 1)), ActualInterface.absent()), NOW);
+
+        assertEquals(new PeerStats(1, new TrafficStats(0L, 0L, 1, 1), List.of()), stats);
+    }
+
+    @Test
+    void omitsTrafficUntilInterfacesAreRead() {
+        assertNull(PeerStats.NONE.traffic());
+    }
+
+    private static PublicKey key(long number) {
+        byte[] key = new byte[PublicKey.BYTES];
+        key[0] = (byte) number;
+        return PublicKey.of(key);
+    }
+
+    private static Member member(long id) {
+        return new Member(
+                NodeId.of(id),
+                new NodeName("n" + id),
+                Role.PEER,
+                List.of(Address.parse("10.0.0." + id)),
+                new NodeKeys(key(id), key(id == 2 ? 1 : 100 + id)),
+                new NodeEndpoints(List.of(Address.parse("192.0.2." + id)), 51820, 51821),
+                Instant.EPOCH,
+                null,
+                null);
+    }
+
+    @Test
+    void reportsPathAndHandshakeAgePerPeer() {
+        Netmap netmap = new Netmap(
+                ClusterId.of(1),
+                1,
+                new Revision(1),
+                1420,
+                List.of(Prefix.parse("10.0.0.0/16")),
+                List.of(member(1), member(2), member(3), member(4), member(5)));
+        // The main interface has entries for members 1 and 2. The spare interface has a session with member 2.
+        ActualNetwork actual = new ActualNetwork(
+                slot(peer(NOW.minusSeconds(70), 1, 1), peer(null, 1, 1)), slot(peer(NOW.minusSeconds(9), 1, 1)));
+        PeerPath direct = new PeerPath.Direct(null, false, 0);
+        Map<NodeId, PeerPath> paths = Map.of(
+                NodeId.of(1), direct,
+                NodeId.of(2), direct,
+                NodeId.of(3), new PeerPath.Relayed(NodeId.of(1), null),
+                NodeId.of(4), direct);
+
+        assertEquals(
+                List.of(
+                        PairReport.direct(NodeId.of(1), 70L),
+                        PairReport.direct(NodeId.of(2), 9L),
+                        PairReport.relayed(NodeId.of(3), NodeId.of(1)),
+                        PairReport.direct(NodeId.of(4), null)),
+                PeerStats.of(netmap, paths, actual, NOW).reports(),
+                "must report every peer but not the local node");
+    }
+}

@@ -1,0 +1,176 @@
+package io.wgfabric.agent.routing;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardTestbed;
+import io.wgfabric.agent.backend.WireGuardTestbed.Node;
+import io.wgfabric.agent.wireguard.ActualInterface;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests interface monitoring and caching, using a wrapper script that logs every subprocess the backend starts. */
+@Timeout(120)
+@Tag("host")
+class LinkMonitorTest {
+    /** The number of reconcile passes that an agent runs in a few seconds while peers migrate. */
+    private static final int PASSES = 50;
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path tempDir;
+
+    @SuppressWarnings("NullAway.Init")
+    private WireGuardTestbed testbed;
+
+    @SuppressWarnings("NullAway.Init")
+    private Path commandLog;
+
+    @SuppressWarnings("NullAway.Init")
+    private Node a;
+
+    @BeforeEach
+    void openTestbed() throws IOException {
+        testbed = WireGuardTestbed.open();
+        a = testbed.add("a");
+        commandLog = Files.createFile(tempDir.resolve("started"));
+        Path wrapper = tempDir.resolve("counting");
+        Files.writeString(
+                wrapper,
+                "#!/bin/sh\necho \"$*\" >>'" + commandLog + "'\nexec " + String.join(" ", a.prefix()) + " \"$@\"\n");
+        Files.setPosixFilePermissions(wrapper, PosixFilePermissions.fromString("rwx------"));
+        a.useBackend(WireGuardBackends.open(a.interfaceName, a.ownKeys, List.of(wrapper.toString())));
+    }
+
+    @AfterEach
+    void closeTestbed() {
+        if (testbed != null) {
+            if (a != null) {
+                a.backend().release();
+            }
+            testbed.close();
+        }
+    }
+
+    private List<String> loggedCommands() {
+        try {
+            return Files.readAllLines(commandLog);
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Waits until {@link #PASSES} consecutive passes find no changes and start no subprocess. */
+    private void awaitIdle() {
+        await().until(() -> {
+            int before = loggedCommands().size();
+            for (int pass = 0; pass < PASSES; pass++) {
+                if (!a.reconcile().changes().isEmpty()) {
+                    return false;
+                }
+            }
+            return loggedCommands().size() == before;
+        });
+    }
+
+    private boolean isMonitored() {
+        return !a.processes("monitor").isEmpty();
+    }
+
+    @Test
+    void repeatedReadsStartNoSubprocess() {
+        testbed.add("b");
+        testbed.converge();
+        awaitIdle();
+        assertEquals(
+                1,
+                loggedCommands().stream()
+                        .filter(line -> line.contains("monitor"))
+                        .count());
+    }
+
+    @Test
+    void peerUpdateStartsNoSubprocess() {
+        Node b = testbed.add("b");
+        testbed.converge();
+        awaitIdle();
+        List<String> before = loggedCommands();
+
+        b.main = b.newKey(51830);
+        List<NetworkChange> changes = a.reconcile().changes();
+
+        assertFalse(changes.isEmpty());
+        assertEquals(
+                List.of(),
+                loggedCommands().subList(before.size(), loggedCommands().size()));
+    }
+
+    @Test
+    void repairsExternalChanges() {
+        testbed.add("b");
+        testbed.converge();
+        awaitIdle();
+        String name = a.interfaceName;
+        for (String command : List.of(
+                "ip addr del " + a.v4 + "/32 dev " + name,
+                "ip -6 addr del " + a.v6 + "/128 dev " + name,
+                "ip link set dev " + name + " mtu 1300",
+                "ip route flush table 5181 dev " + name,
+                "ip link set dev " + name + " down")) {
+            ActualInterface original = a.backend().read().main();
+            a.run(command.split(" ", -1));
+            await(command).until(() -> !a.reconcile().changes().isEmpty());
+            await(command).until(() -> a.reconcile().changes().isEmpty());
+            ActualInterface repaired = a.backend().read().main();
+            assertEquals(original.addresses(), repaired.addresses(), command);
+            assertEquals(original.mtu(), repaired.mtu(), command);
+            assertEquals(original.routes(), repaired.routes(), command);
+            awaitIdle();
+        }
+    }
+
+    @Test
+    void notifiesListenerOfExternalChange() {
+        testbed.add("b");
+        testbed.converge();
+        awaitIdle();
+        AtomicInteger notifications = new AtomicInteger();
+        a.backend().onChange(notifications::incrementAndGet);
+        a.run("ip", "addr", "del", a.v4 + "/32", "dev", a.interfaceName);
+        await().until(() -> notifications.get() > 0);
+        assertFalse(a.reconcile().changes().isEmpty());
+    }
+
+    @Test
+    void restartsKilledMonitorAndStopsItOnRelease() {
+        testbed.add("b");
+        testbed.converge();
+        awaitIdle();
+        a.processes("monitor").forEach(ProcessHandle::destroyForcibly);
+        a.run("ip", "addr", "del", a.v4 + "/32", "dev", a.interfaceName);
+        await().until(() -> !a.reconcile().changes().isEmpty());
+        awaitIdle();
+        assertEquals(
+                2,
+                loggedCommands().stream()
+                        .filter(line -> line.contains("monitor"))
+                        .count());
+
+        a.backend().release();
+        await().until(() -> !isMonitored());
+        a.backend().release();
+    }
+}

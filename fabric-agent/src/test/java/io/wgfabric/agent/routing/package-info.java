@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.agent.routing;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.agent.underlay;
+
+import org.jspecify.annotations.NullMarked;

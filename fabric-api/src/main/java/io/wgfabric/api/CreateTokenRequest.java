@@ -1,0 +1,141 @@
+package io.wgfabric.api;
+
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parameters of a new join token, from an application or as the body of {@code POST /v1/tokens}. Only the role is
+ * required.
+ *
+ * @param role {@code peer} or {@code mgmt}
+ * @param ttlSeconds the token's lifetime; defaults to one hour
+ * @param uses the maximum number of joins, or 0 for unlimited; defaults to 1
+ * @param notBefore when the token becomes valid, in ISO 8601; defaults to now
+ * @param needsApproval whether joining nodes await an operator's approval
+ * @param graceSeconds how long ephemeral nodes may be offline before they are removed
+ */
+public record CreateTokenRequest(
+        String role,
+        @Nullable Long ttlSeconds,
+        @Nullable Integer uses,
+        @Nullable List<String> tags,
+        @Nullable Address address,
+        @Nullable Boolean ephemeral,
+        @Nullable Instant notBefore,
+        @Nullable Boolean needsApproval,
+        @Nullable Long graceSeconds) {
+
+    /** Returns a request for a token that is valid immediately for the given number of joins, or 0 for unlimited. */
+    public static CreateTokenRequest of(Role role, Duration ttl, int uses) {
+        return new CreateTokenRequest(role.text(), ttl.toSeconds(), uses, null, null, null, null, null, null);
+    }
+
+    /** Returns a builder whose defaults admit one peer within one hour. */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /** Returns a copy with an additional tag. */
+    public CreateTokenRequest withTag(String tag) {
+        List<String> allTags = Stream.concat(Stream.ofNullable(tags).flatMap(List::stream), Stream.of(tag))
+                .toList();
+        return new CreateTokenRequest(
+                role, ttlSeconds, uses, allTags, address, ephemeral, notBefore, needsApproval, graceSeconds);
+    }
+
+    /** Builds a join token request. Values are validated against {@link Limits} when the token is issued. */
+    public static final class Builder {
+        private Role role = Role.PEER;
+        private @Nullable Long ttlSeconds;
+        private @Nullable Integer uses;
+        private @Nullable List<String> tags;
+        private @Nullable Address address;
+        private @Nullable Instant notBefore;
+        private @Nullable Boolean needsApproval;
+        private @Nullable Long graceSeconds;
+
+        private Builder() {}
+
+        /** Sets the role of joining nodes. */
+        public Builder role(Role nodeRole) {
+            role = nodeRole;
+            return this;
+        }
+
+        /** Sets the token's lifetime, truncated to seconds. */
+        public Builder ttl(Duration ttl) {
+            ttlSeconds = ttl.toSeconds();
+            return this;
+        }
+
+        /**
+         * Sets the maximum number of joins.
+         *
+         * @throws IllegalArgumentException if it is less than 1, so that a count of 0 cannot create an unlimited token
+         *     by accident
+         */
+        public Builder uses(int maxUses) {
+            if (maxUses < 1) {
+                throw new IllegalArgumentException(
+                        "uses must be at least 1; call unlimited() for a token without a limit");
+            }
+            uses = maxUses;
+            return this;
+        }
+
+        /** Allows an unlimited number of joins. */
+        public Builder unlimited() {
+            uses = 0;
+            return this;
+        }
+
+        /** Sets the tags assigned to joining nodes. */
+        public Builder tags(String... nodeTags) {
+            tags = List.of(nodeTags);
+            return this;
+        }
+
+        /** Sets a fixed overlay address for the single node that joins. */
+        public Builder address(Address fixedAddress) {
+            address = fixedAddress;
+            return this;
+        }
+
+        /** Sets the time at which the token becomes valid. */
+        public Builder notBefore(Instant start) {
+            notBefore = start;
+            return this;
+        }
+
+        /** Keeps joining nodes pending until they are approved with {@link Command.ApproveNode}. */
+        public Builder needsApproval() {
+            needsApproval = true;
+            return this;
+        }
+
+        /** Makes joining nodes ephemeral: each is removed after being offline for the grace period. */
+        public Builder ephemeral(Duration grace) {
+            graceSeconds = grace.toSeconds();
+            return this;
+        }
+
+        public CreateTokenRequest build() {
+            return new CreateTokenRequest(
+                    role.text(),
+                    ttlSeconds,
+                    uses,
+                    tags,
+                    address,
+                    graceSeconds != null,
+                    notBefore,
+                    needsApproval,
+                    graceSeconds);
+        }
+    }
+}

@@ -1,0 +1,105 @@
+package io.wgfabric.api.common;
+
+import java.time.Duration;
+
+/** The size and duration limits that apply to commands and to the replicated state. */
+public final class Limits {
+    /** The maximum number of tags on a token or node. */
+    public static final int MAX_TAGS = 16;
+    /** The maximum length of a tag or operator name, in characters. */
+    public static final int MAX_TAG_LENGTH = 63;
+    /** The maximum number of endpoint addresses that a node can advertise. */
+    public static final int MAX_ENDPOINTS = 16;
+    /** The maximum length of the reason given for a removal, quarantine or recovery, in characters. */
+    public static final int MAX_REASON_LENGTH = 256;
+    /** The maximum number of address pools in a cluster. */
+    public static final int MAX_POOLS = 16;
+    /** The maximum number of managers in a cluster. A larger quorum would only add overhead. */
+    public static final int MAX_MANAGERS = 9;
+    /** The maximum number of nodes in a cluster. */
+    public static final int MAX_NODES = 100_000;
+    /**
+     * The maximum number of stored join tokens. At the limit, a token that is no longer usable and has no remaining
+     * nodes is evicted.
+     */
+    public static final int MAX_TOKENS = 10_000;
+    /** The maximum use count of a join token that is not unlimited. */
+    public static final int MAX_TOKEN_USES = 1_000_000;
+    /** The maximum lifetime of a join token. */
+    public static final Duration MAX_TOKEN_TTL = Duration.ofDays(366);
+    /** The minimum lifetime of a join token. */
+    public static final Duration MIN_TOKEN_TTL = Duration.ofSeconds(1);
+    /** The number of most recent outcomes that are retained regardless of age, to deduplicate retries by request ID. */
+    public static final int MIN_RETAINED_OUTCOMES = 20_000;
+    /** The minimum time for which an outcome is retained. It is longer than any built-in client keeps retrying. */
+    public static final Duration OUTCOME_RETENTION = Duration.ofMinutes(1);
+    /**
+     * The maximum number of retained outcomes. New commands are rejected while this many are younger than
+     * {@link #OUTCOME_RETENTION}.
+     */
+    public static final int MAX_RETAINED_OUTCOMES = 300_000;
+    /** The maximum number of removed managers that are tracked. The oldest are evicted. */
+    public static final int MAX_REMOVED_MANAGERS = 1_000;
+    /** The maximum number of audit entries in the state. Older entries survive only in exports. */
+    public static final int MAX_AUDIT_ENTRIES = 10_000;
+    /** The maximum number of entries in the routine audit log. */
+    public static final int MAX_ROUTINE_AUDIT_ENTRIES = 2_000;
+    /** The delay before the address of a removed node can be allocated to another node. */
+    public static final Duration ADDRESS_COOL_DOWN = Duration.ofHours(1);
+    /**
+     * The default time for which an ephemeral node can be offline before it is removed. Its token can override this.
+     */
+    public static final Duration DEFAULT_EPHEMERAL_GRACE = Duration.ofMinutes(5);
+    /** The minimum grace period of an ephemeral node. It is longer than the time needed to mark a node offline. */
+    public static final Duration MIN_EPHEMERAL_GRACE = Duration.ofSeconds(15);
+    /** The maximum grace period of an ephemeral node. */
+    public static final Duration MAX_EPHEMERAL_GRACE = Duration.ofDays(30);
+    /** The maximum duration of a quarantine that has an expiry. */
+    public static final Duration MAX_QUARANTINE_DURATION = Duration.ofDays(366);
+    /** The maximum number of tombstones of removed nodes. The oldest are evicted. */
+    public static final int MAX_TOMBSTONES = 1_000;
+    /** The time for which the tombstone of a removed node is visible. */
+    public static final Duration TOMBSTONE_RETENTION = Duration.ofDays(30);
+
+    /** The maximum number of address reservations in a cluster. */
+    public static final int MAX_RESERVATIONS = 100_000;
+    /** The number of released addresses above which they are reused in preference to never-used addresses. */
+    public static final int ADDRESS_REUSE_THRESHOLD = 100_000;
+    /** The maximum number of subnet routes that a node can advertise. */
+    public static final int MAX_ROUTES = 16;
+    /** The minimum interval of automatic key rotation. A rotation takes several seconds. */
+    public static final Duration MIN_KEY_ROTATION_INTERVAL = Duration.ofSeconds(10);
+    /** The maximum interval of automatic key rotation. */
+    public static final Duration MAX_KEY_ROTATION_INTERVAL = Duration.ofDays(3660);
+    /** The maximum number of operators in a cluster. */
+    public static final int MAX_OPERATORS = 1_000;
+
+    /** The maximum number of PSKs that a node can fetch at once, chosen to fit the request size limit. */
+    public static final int MAX_PSKS_PER_REQUEST = 256;
+
+    /** The maximum number of rules in an access policy. */
+    public static final int MAX_POLICY_RULES = 1_000;
+    /** The maximum number of tests in an access policy. */
+    public static final int MAX_POLICY_TESTS = 200;
+    /** The maximum number of selectors in the rules of an access policy, after groups are expanded. */
+    public static final int MAX_POLICY_SELECTORS = 10_000;
+    /** The maximum number of retained access policy versions, including the active one. */
+    public static final int MAX_POLICY_VERSIONS = 10;
+
+    /** The maximum number of custom DNS records. */
+    public static final int MAX_DNS_RECORDS = 1_000;
+
+    /** The maximum number of private domains with upstream DNS servers. */
+    public static final int MAX_DNS_UPSTREAMS = 16;
+
+    /** The maximum number of devices in a cluster. Every gateway has a WireGuard peer entry for each device. */
+    public static final int MAX_DEVICES = 2_000;
+
+    /** The maximum number of gateways in a cluster. */
+    public static final int MAX_GATEWAYS = 16;
+
+    /** The maximum lifetime of a device that has an expiry. */
+    public static final Duration MAX_DEVICE_TTL = Duration.ofDays(3660);
+
+    private Limits() {}
+}

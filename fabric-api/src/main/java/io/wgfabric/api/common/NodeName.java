@@ -1,0 +1,32 @@
+package io.wgfabric.api.common;
+
+import java.util.regex.Pattern;
+
+/**
+ * The name of a node, unique within its cluster: a lower-case DNS label (RFC 1123 section 2.1) of at most 63
+ * characters. The constructor throws {@link IllegalArgumentException} for any other text.
+ */
+public record NodeName(String text) implements Comparable<NodeName> {
+    private static final Pattern PATTERN = Pattern.compile("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?");
+
+    public NodeName {
+        if (!PATTERN.matcher(text).matches()) {
+            throw new IllegalArgumentException("invalid name: must be 1 to 63 characters of a-z, 0-9"
+                    + " and '-', and start and end with a letter or digit");
+        }
+    }
+
+    public static NodeName parse(String text) {
+        return new NodeName(text);
+    }
+
+    @Override
+    public int compareTo(NodeName other) {
+        return text.compareTo(other.text);
+    }
+
+    @Override
+    public String toString() {
+        return text;
+    }
+}

@@ -1,0 +1,34 @@
+package io.wgfabric.api.common;
+
+import java.util.Locale;
+
+/** The role of a node, or of the nodes that a join token admits. */
+public enum Role {
+    /** A manager, which replicates the state, serves the API and is part of the mesh. */
+    MGMT,
+    /** A peer, which runs only the agent. */
+    PEER,
+    /** A WireGuard client without an agent, such as a phone or router, that connects through a gateway. */
+    DEVICE;
+
+    /**
+     * Parses a role as returned by {@link #text}, also accepting {@code manager} for {@link #MGMT}.
+     *
+     * @throws IllegalArgumentException if the text is not a role
+     */
+    public static Role parse(String text) {
+        if (text.equals("manager")) {
+            return MGMT;
+        }
+        for (Role role : values()) {
+            if (role.text().equals(text)) {
+                return role;
+            }
+        }
+        throw new IllegalArgumentException("invalid role: must be 'peer', 'device' or 'manager'");
+    }
+
+    public String text() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,34 @@
+package io.wgfabric.api.common;
+
+import java.util.Objects;
+
+/**
+ * The version of the replicated state, consisting of an epoch and a revision. Versions are ordered by epoch first,
+ * because a restored cluster resumes from the revision of its backup.
+ */
+public record StateVersion(long epoch, Revision revision) implements Comparable<StateVersion> {
+    /** The version that precedes every state of every cluster. */
+    public static final StateVersion NONE = new StateVersion(0, Revision.ZERO);
+
+    public StateVersion {
+        Objects.requireNonNull(revision);
+        if (epoch < 0) {
+            throw new IllegalArgumentException("epoch must not be negative");
+        }
+    }
+
+    public boolean isBefore(StateVersion other) {
+        return compareTo(other) < 0;
+    }
+
+    @Override
+    public int compareTo(StateVersion other) {
+        int byEpoch = Long.compare(epoch, other.epoch);
+        return byEpoch != 0 ? byEpoch : revision.compareTo(other.revision);
+    }
+
+    @Override
+    public String toString() {
+        return "revision " + revision + " of epoch " + epoch;
+    }
+}

@@ -1,0 +1,41 @@
+package io.wgfabric.api.common;
+
+/**
+ * The unique, non-secret ID of a join token: {@code t-} followed by 13 base32hex characters (RFC 4648 section 7) that
+ * encode 64 random or derived bits.
+ */
+public record TokenId(String text) implements Comparable<TokenId> {
+
+    public TokenId {
+        IdFormat.check("t-", text, "token ID");
+    }
+
+    /**
+     * Parses a token ID such as {@code t-0123456789abc}.
+     *
+     * @throws IllegalArgumentException if the text is not a valid token ID
+     */
+    public static TokenId parse(String text) {
+        return new TokenId(text);
+    }
+
+    /** Returns whether the text is a valid token ID. */
+    public static boolean isValid(String text) {
+        return IdFormat.isValid("t-", text);
+    }
+
+    /** Returns the ID that encodes the given 64 bits. */
+    public static TokenId of(long bits) {
+        return new TokenId(IdFormat.format("t-", bits));
+    }
+
+    @Override
+    public int compareTo(TokenId other) {
+        return text.compareTo(other.text);
+    }
+
+    @Override
+    public String toString() {
+        return text;
+    }
+}

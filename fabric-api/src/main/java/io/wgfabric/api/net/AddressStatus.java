@@ -1,0 +1,39 @@
+package io.wgfabric.api.net;
+
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TokenId;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The allocation status of one overlay address.
+ *
+ * @param node the node that leases the address, or null
+ * @param reservedFor the node name for which the address is reserved, or null
+ * @param token the join token that holds it as a fixed address, while that token can still be used; otherwise null
+ * @param usableFrom when the cool-down ends or the token expires, so that other nodes can get the address; null if
+ *     neither applies or the address is reserved
+ */
+public record AddressStatus(
+        Address address,
+        State state,
+        @Nullable NodeId node,
+        @Nullable NodeName reservedFor,
+        @Nullable TokenId token,
+        @Nullable Instant usableFrom) {
+
+    public enum State {
+        /** The address is leased to a node. It may also be reserved. */
+        LEASED,
+        /** The address is reserved for a node name and not currently leased. */
+        RESERVED,
+        /** The address is held for the node that joins with a particular token. */
+        HELD,
+        /** The address was released recently and is in its {@linkplain Limits#ADDRESS_COOL_DOWN cool-down}. */
+        RESTING,
+        /** The address can be allocated to any node. */
+        FREE
+    }
+}

@@ -1,0 +1,77 @@
+package io.wgfabric.api.net;
+
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The DNS settings of a fabric: its domain, custom records and upstream servers. Immutable.
+ *
+ * @param domain the suffix of every name: lower case, at most 128 characters, without a leading or trailing dot
+ * @param records the custom records, in the order in which they were added
+ * @param upstreams the private domains whose queries are forwarded to their own DNS servers; may be null, in which case
+ *     {@link #upstreams()} is empty
+ */
+public record DnsSettings(
+        String domain, List<DnsRecord> records, @Nullable List<Upstream> upstreams) {
+    private static final Pattern DOMAIN_PATTERN =
+            Pattern.compile("(?=.{1,128}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*");
+
+    /**
+     * The default settings, with the domain {@code fabric.internal}. The {@code internal} TLD is permanently reserved
+     * for private use.
+     */
+    public static final DnsSettings DEFAULT = new DnsSettings("fabric.internal", List.of());
+
+    /**
+     * A private domain and the DNS servers to which nodes forward its queries.
+     *
+     * @param servers at most three servers, in query order
+     */
+    public record Upstream(String domain, List<Endpoint> servers) {
+        public Upstream {
+            requireDomain(domain);
+            servers = List.copyOf(servers);
+            if (servers.size() > 3) {
+                throw new IllegalArgumentException("a domain can have at most 3 upstream DNS servers");
+            }
+        }
+    }
+
+    public DnsSettings {
+        requireDomain(domain);
+        records = List.copyOf(records);
+        // Omit an empty list so that older agents can read the settings of a cluster without upstreams.
+        upstreams = upstreams == null || upstreams.isEmpty() ? null : List.copyOf(upstreams);
+    }
+
+    public DnsSettings(String domain, List<DnsRecord> records) {
+        this(domain, records, null);
+    }
+
+    private static void requireDomain(String text) {
+        if (!DOMAIN_PATTERN.matcher(text).matches()) {
+            throw new IllegalArgumentException("a domain is written as fabric.internal, in at most 128 characters");
+        }
+    }
+
+    @Override
+    public List<Upstream> upstreams() {
+        return upstreams == null ? List.of() : upstreams;
+    }
+
+    /**
+     * Returns a copy in which the given upstream replaces any existing one for its domain. An upstream without servers
+     * removes the domain.
+     */
+    public DnsSettings withUpstream(Upstream upstream) {
+        Stream<Upstream> others = upstreams().stream().filter(entry -> !entry.domain.equals(upstream.domain));
+        return new DnsSettings(
+                domain,
+                records,
+                Stream.concat(others, Stream.of(upstream))
+                        .filter(entry -> !entry.servers.isEmpty())
+                        .toList());
+    }
+}

@@ -1,0 +1,14 @@
+package io.wgfabric.api.net;
+
+import java.math.BigInteger;
+
+/**
+ * The usage counts of an address pool.
+ *
+ * @param size the number of allocatable addresses
+ * @param leased the number of addresses leased to nodes
+ * @param reserved the number of addresses reserved for a node name, whether leased or not
+ * @param resting the number of addresses that were released or are held for a token, including those whose cool-down
+ *     has already ended
+ */
+public record PoolUsage(Prefix pool, BigInteger size, int leased, int reserved, int resting) {}

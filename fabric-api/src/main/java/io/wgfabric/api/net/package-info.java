@@ -1,0 +1,5 @@
+/** IP addresses, prefixes, endpoints, WireGuard public keys, address pools and DNS settings. */
+@NullMarked
+package io.wgfabric.api.net;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,50 @@
+package io.wgfabric.api.node;
+
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.PublicKey;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+
+/**
+ * The settings that all gateways share, so that a device sees them as a single WireGuard peer. These values are written
+ * into device configuration files, so key rotation does not change them.
+ *
+ * @param key the shared WireGuard public key
+ * @param host the host name or IP address that devices connect to; IPv6 without brackets
+ * @param port the UDP port on which every gateway listens for devices
+ * @param addresses the shared overlay addresses, at most one per family; the first also serves DNS
+ */
+public record GatewaySettings(PublicKey key, String host, int port, List<Address> addresses) {
+    /** The default listen port for devices, which follows the default ports of the two interface slots. */
+    public static final int DEFAULT_PORT = 51_822;
+
+    /** The name for which the shared addresses are reserved. No node can use it. */
+    public static final NodeName RESERVED_NAME = new NodeName("fabric-gateways");
+
+    /**
+     * The host syntax that all WireGuard clients accept. Android rejects the whole file if the host contains an
+     * underscore.
+     */
+    private static final Pattern HOST_PATTERN = Pattern.compile("[a-z0-9][a-z0-9.-]{0,252}|[0-9a-f:]{2,39}");
+
+    /**
+     * Creates gateway settings.
+     *
+     * @throws IllegalArgumentException if the host or port is invalid, or two addresses are of the same family
+     */
+    public GatewaySettings {
+        Objects.requireNonNull(key);
+        addresses = DeviceSpec.requireOnePerFamily(addresses);
+        if (!HOST_PATTERN.matcher(host).matches() || port < 1 || port > 65_535) {
+            throw new IllegalArgumentException("invalid gateway endpoint: host must be an IP address or a name of"
+                    + " a-z, 0-9, '-' and '.', and port must be between 1 and 65535");
+        }
+    }
+
+    /** Returns the endpoint as {@code HOST:PORT}, as written in a device's configuration file. */
+    public String endpoint() {
+        return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;
+    }
+}

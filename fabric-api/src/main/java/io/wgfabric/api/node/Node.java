@@ -1,0 +1,270 @@
+package io.wgfabric.api.node;
+
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.security.Actor;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A manager, peer or device as recorded in the replicated state. Presence (online or offline) is not part of this
+ * record.
+ */
+public record Node(
+        NodeId id,
+        NodeName name,
+        SortedSet<String> tags,
+        Enrollment enrollment,
+        Status status,
+        KeyState keyState,
+        Connectivity connectivity) {
+
+    /**
+     * The properties of a node that are fixed when it joins.
+     *
+     * @param addresses the overlay addresses, one for each address family that had a pool at the time
+     * @param token the join token that was used; null if none was needed, as for the first manager
+     * @param grace how long an ephemeral node can be offline before it is removed; null for
+     *     {@link Limits#DEFAULT_EPHEMERAL_GRACE}
+     * @param ttl how long after joining a device is removed; null for no expiry
+     */
+    public record Enrollment(
+            Role role,
+            List<Address> addresses,
+            @Nullable TokenId token,
+            Instant joined,
+            boolean ephemeral,
+            @Nullable Duration grace,
+            @Nullable Duration ttl) {
+        /** Creates the enrollment of a node that does not expire. */
+        public Enrollment(
+                Role role,
+                List<Address> addresses,
+                @Nullable TokenId token,
+                Instant joined,
+                boolean ephemeral,
+                @Nullable Duration grace) {
+            this(role, addresses, token, joined, ephemeral, grace, null);
+        }
+    }
+
+    /**
+     * The lifecycle state of a node and the details of its last transition.
+     *
+     * @param cause the human-readable reason for the transition
+     * @param until when the quarantine expires; null for no expiry
+     * @param by the actor that caused the transition; null if it predates the recording of actors
+     */
+    public record Status(
+            State state,
+            Instant since,
+            String cause,
+            @Nullable Instant until,
+            @Nullable Actor by) {}
+
+    /**
+     * The WireGuard public keys of a node and their rotation status.
+     *
+     * @param since when the keys were published; null if they are unchanged since the node joined
+     * @param rotation the rotation in progress, or null
+     */
+    public record KeyState(
+            NodeKeys keys,
+            @Nullable Instant since,
+            @Nullable KeyRotation rotation) {}
+
+    /**
+     * The endpoints at which a node is reachable and the traffic that it forwards.
+     *
+     * @param services the manager's service addresses; null for other nodes
+     * @param routing the forwarding configuration; null for {@link NodeRouting#NONE}
+     */
+    public record Connectivity(
+            NodeEndpoints endpoints,
+            @Nullable ManagerServices services,
+            @Nullable NodeRouting routing) {}
+
+    public enum State {
+        ACTIVE,
+        /** The node has joined and awaits an operator's approval. It is in no netmap and receives none. */
+        PENDING,
+        /** The node is removed from every other node's WireGuard configuration. */
+        QUARANTINED
+    }
+
+    public boolean isActive() {
+        return status.state == State.ACTIVE;
+    }
+
+    public boolean isManager() {
+        return enrollment.role == Role.MGMT;
+    }
+
+    public boolean isDevice() {
+        return enrollment.role == Role.DEVICE;
+    }
+
+    /**
+     * Returns whether devices connect through this node. Only a hub can be a gateway, because a gateway forwards their
+     * traffic.
+     */
+    public boolean isGateway() {
+        return id.equals(routing().gateway()) && isHub();
+    }
+
+    /** Returns when this node will be removed, or null if it does not expire. */
+    public @Nullable Instant expires() {
+        return enrollment.ttl == null ? null : enrollment.joined.plus(enrollment.ttl);
+    }
+
+    public boolean isPending() {
+        return status.state == State.PENDING;
+    }
+
+    public boolean isQuarantined() {
+        return status.state == State.QUARANTINED;
+    }
+
+    /** Returns how long this node can be offline before it is removed. Applies only to ephemeral nodes. */
+    public Duration gracePeriod() {
+        return enrollment.grace == null ? Limits.DEFAULT_EPHEMERAL_GRACE : enrollment.grace;
+    }
+
+    /** Returns this node's forwarding configuration, or {@link NodeRouting#NONE} if it has none. */
+    public NodeRouting routing() {
+        return connectivity.routing == null ? NodeRouting.NONE : connectivity.routing;
+    }
+
+    /**
+     * Returns whether this node forwards traffic between other nodes. A hub must have an endpoint address and be
+     * configured as a hub, which is the default for managers.
+     */
+    public boolean isHub() {
+        Boolean configured = routing().hub();
+        return !connectivity.endpoints.addresses().isEmpty() && (configured == null ? isManager() : configured);
+    }
+
+    /** Returns whether this node is a manager, a hub or a subnet router, and therefore serves other nodes. */
+    public boolean isRouter() {
+        return isManager() || isHub() || !routing().approved().isEmpty();
+    }
+
+    /** Returns the time from which the age of this node's keys is measured. */
+    public Instant keysValidSince() {
+        return keyState.since == null ? enrollment.joined : keyState.since;
+    }
+
+    public Role role() {
+        return enrollment.role;
+    }
+
+    public List<Address> addresses() {
+        return enrollment.addresses;
+    }
+
+    public @Nullable TokenId token() {
+        return enrollment.token;
+    }
+
+    public Instant joined() {
+        return enrollment.joined;
+    }
+
+    public boolean ephemeral() {
+        return enrollment.ephemeral;
+    }
+
+    public State state() {
+        return status.state;
+    }
+
+    public NodeKeys keys() {
+        return keyState.keys;
+    }
+
+    public @Nullable KeyRotation rotation() {
+        return keyState.rotation;
+    }
+
+    public NodeEndpoints endpoints() {
+        return connectivity.endpoints;
+    }
+
+    public @Nullable ManagerServices services() {
+        return connectivity.services;
+    }
+
+    /**
+     * Returns a copy with the given lifecycle state.
+     *
+     * @param until when the state expires; null for no expiry
+     */
+    public Node withState(State state, Instant since, String cause, @Nullable Instant until, Actor by) {
+        return new Node(id, name, tags, enrollment, new Status(state, since, cause, until, by), keyState, connectivity);
+    }
+
+    public Node withName(NodeName newName) {
+        return new Node(id, newName, tags, enrollment, status, keyState, connectivity);
+    }
+
+    public Node withTags(SortedSet<String> newTags) {
+        return new Node(id, name, newTags, enrollment, status, keyState, connectivity);
+    }
+
+    public Node withRotation(@Nullable KeyRotation rotation) {
+        return new Node(
+                id, name, tags, enrollment, status, new KeyState(keys(), keyState.since, rotation), connectivity);
+    }
+
+    public Node withKeys(NodeKeys keys, @Nullable Instant since) {
+        return new Node(id, name, tags, enrollment, status, new KeyState(keys, since, rotation()), connectivity);
+    }
+
+    public Node withEndpoints(NodeEndpoints endpoints, @Nullable ManagerServices services) {
+        return new Node(
+                id,
+                name,
+                tags,
+                enrollment,
+                status,
+                keyState,
+                new Connectivity(endpoints, services, connectivity.routing));
+    }
+
+    public Node withRouting(NodeRouting routing) {
+        return new Node(
+                id, name, tags, enrollment, status, keyState, new Connectivity(endpoints(), services(), routing));
+    }
+
+    /**
+     * Returns a copy in which timestamps later than {@code now} are moved back to {@code now}. A quarantine keeps its
+     * duration.
+     */
+    public Node clampTimesTo(Instant now) {
+        Instant until = status.until == null ? null : now.plus(Duration.between(status.since, status.until));
+        KeyRotation currentRotation = rotation();
+        return new Node(
+                id,
+                name,
+                tags,
+                joined().isAfter(now)
+                        ? new Enrollment(
+                                role(), addresses(), token(), now, ephemeral(), enrollment.grace, enrollment.ttl)
+                        : enrollment,
+                status.since.isAfter(now) ? new Status(state(), now, status.cause, until, status.by) : status,
+                new KeyState(
+                        keys(),
+                        keyState.since != null && keyState.since.isAfter(now) ? now : keyState.since,
+                        currentRotation != null && currentRotation.began().isAfter(now)
+                                ? new KeyRotation(currentRotation.phase(), now, currentRotation.since())
+                                : currentRotation),
+                connectivity);
+    }
+}

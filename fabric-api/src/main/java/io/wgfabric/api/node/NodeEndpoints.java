@@ -1,0 +1,73 @@
+package io.wgfabric.api.node;
+
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The addresses and UDP ports at which a node's WireGuard interfaces are reachable. Immutable.
+ *
+ * @param addresses at most {@link Limits#MAX_ENDPOINTS} addresses in order of preference; empty if the node can only
+ *     connect outbound
+ * @param mainPort the listen port of the main interface, 1 to 65535
+ * @param sparePort the listen port of the spare interface, which must differ from the main port
+ * @param reflexive the endpoint of the main interface as seen from outside a NAT; null if the node is reachable at its
+ *     own addresses
+ */
+public record NodeEndpoints(
+        List<Address> addresses,
+        int mainPort,
+        int sparePort,
+        @Nullable ReflexiveCandidate reflexive) {
+
+    /**
+     * A server-reflexive candidate (RFC 8445 section 5.1.1): the external address and port to which a NAT maps a node.
+     *
+     * @param endpoint the endpoint that a manager's WireGuard interface observes
+     * @param independent whether the NAT appears to use endpoint-independent mapping (RFC 4787 section 4.1); if not,
+     *     the endpoint that one destination observes is of no use to another
+     */
+    public record ReflexiveCandidate(Endpoint endpoint, boolean independent) {
+        public ReflexiveCandidate {
+            Objects.requireNonNull(endpoint);
+        }
+    }
+
+    /** The endpoints of a device, which advertises no addresses. The ports are placeholders. */
+    public static final NodeEndpoints NONE = new NodeEndpoints(List.of(), 51_820, 51_821);
+
+    public NodeEndpoints {
+        addresses = List.copyOf(addresses);
+        if (addresses.size() > Limits.MAX_ENDPOINTS) {
+            throw new IllegalArgumentException("a node can advertise at most " + Limits.MAX_ENDPOINTS + " endpoints");
+        }
+        if (mainPort == sparePort) {
+            throw new IllegalArgumentException("main and spare interfaces must use different ports");
+        }
+        checkPort(mainPort);
+        checkPort(sparePort);
+    }
+
+    /** Creates endpoints without a reflexive candidate. */
+    public NodeEndpoints(List<Address> addresses, int mainPort, int sparePort) {
+        this(addresses, mainPort, sparePort, null);
+    }
+
+    /** Returns the minimum feature level at which every manager can read these endpoints. */
+    public int requiredFeatureLevel() {
+        return reflexive == null ? 1 : 2;
+    }
+
+    public int port(InterfaceSlot slot) {
+        return slot == InterfaceSlot.MAIN ? mainPort : sparePort;
+    }
+
+    private static void checkPort(int port) {
+        if (port < 1 || port > 65_535) {
+            throw new IllegalArgumentException("port must be between 1 and 65535, got " + port);
+        }
+    }
+}

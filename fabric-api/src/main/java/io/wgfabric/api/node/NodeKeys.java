@@ -1,0 +1,80 @@
+package io.wgfabric.api.node;
+
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.PublicKey;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The WireGuard public keys of a node, one per interface slot. An agent's two keys differ; a device has the same key in
+ * both slots.
+ *
+ * @param mainGeneration the PSK generation of the main key (see {@code PresharedKeyState}); null for no PSK
+ * @param spareGeneration the PSK generation of the spare key; null for no PSK
+ */
+public record NodeKeys(
+        PublicKey main,
+        PublicKey spare,
+        @Nullable Integer mainGeneration,
+        @Nullable Integer spareGeneration) {
+
+    public NodeKeys {
+        Objects.requireNonNull(main);
+        Objects.requireNonNull(spare);
+
+        if ((mainGeneration != null && mainGeneration < 1) || (spareGeneration != null && spareGeneration < 1)) {
+            throw new IllegalArgumentException("PSK generation must be at least 1");
+        }
+    }
+
+    /** Creates keys without a PSK generation. */
+    public NodeKeys(PublicKey main, PublicKey spare) {
+        this(main, spare, null, null);
+    }
+
+    /**
+     * Checks that an agent with the given role can use these keys.
+     *
+     * @throws IllegalArgumentException if the role is {@link Role#DEVICE} or the two keys are equal
+     */
+    public void requireValidForAgent(Role role) {
+        if (role == Role.DEVICE) {
+            throw new IllegalArgumentException(
+                    "cannot join an agent with the device role; open" + " the token's link or use 'fabric device add'");
+        }
+        if (main.equals(spare)) {
+            throw new IllegalArgumentException("main and spare interfaces must use different keys");
+        }
+    }
+
+    public PublicKey key(InterfaceSlot slot) {
+        return slot == InterfaceSlot.MAIN ? main : spare;
+    }
+
+    /** Returns the PSK generation of the key in the given slot, or 0 for no PSK. */
+    public int generation(InterfaceSlot slot) {
+        Integer generation = slot == InterfaceSlot.MAIN ? mainGeneration : spareGeneration;
+        return generation == null ? 0 : generation;
+    }
+
+    /**
+     * Returns a copy with a new key in the given slot.
+     *
+     * @param generation the PSK generation of the new key; 0 for no PSK
+     */
+    public NodeKeys withKey(InterfaceSlot slot, PublicKey key, int generation) {
+        Integer storedGeneration = nullIfZero(generation);
+        return slot == InterfaceSlot.MAIN
+                ? new NodeKeys(key, spare, storedGeneration, spareGeneration)
+                : new NodeKeys(main, key, mainGeneration, storedGeneration);
+    }
+
+    /** Returns a copy in which both keys have the given PSK generation, or no PSK if it is 0. */
+    public NodeKeys withGeneration(int generation) {
+        return new NodeKeys(main, spare, nullIfZero(generation), nullIfZero(generation));
+    }
+
+    private static @Nullable Integer nullIfZero(int generation) {
+        return generation == 0 ? null : generation;
+    }
+}

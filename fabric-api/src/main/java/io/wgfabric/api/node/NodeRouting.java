@@ -1,0 +1,93 @@
+package io.wgfabric.api.node;
+
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Prefix;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The forwarding configuration of a node as a hub, subnet router or gateway. Immutable.
+ *
+ * @param hub whether the node forwards traffic between nodes that have no direct tunnel; null for the default, which is
+ *     true for a manager and false for a peer
+ * @param offered the subnet routes that the node advertises, at most {@link Limits#MAX_ROUTES}; advertising a cluster
+ *     pool signals that it is willing to be a hub
+ * @param approved the advertised routes that an operator has approved
+ * @param standby the approved routes for which another router of the same site is currently active; null for none
+ * @param gateway for a device, its current gateway; for a gateway, its own ID; otherwise null
+ * @param bypassed true while spokes avoid this hub because its agent is unresponsive; otherwise null
+ */
+public record NodeRouting(
+        @Nullable Boolean hub,
+        List<Prefix> offered,
+        List<Prefix> approved,
+        @Nullable List<Prefix> standby,
+        @Nullable NodeId gateway,
+        @Nullable Boolean bypassed) {
+    /** The default configuration, with no routes and no explicit hub setting. */
+    public static final NodeRouting NONE = new NodeRouting(null, List.of(), List.of());
+
+    public NodeRouting {
+        offered = List.copyOf(offered);
+        approved = List.copyOf(approved);
+        // Normalize "none" to null so that a node without standby routes keeps its original serialized form.
+        standby = standby == null || Collections.disjoint(standby, approved)
+                ? null
+                : approved.stream().filter(standby::contains).toList();
+        if (offered.size() > Limits.MAX_ROUTES || approved.size() > Limits.MAX_ROUTES) {
+            throw new IllegalArgumentException("a node can have at most " + Limits.MAX_ROUTES + " subnet routes");
+        }
+    }
+
+    /** Creates a configuration without standby routes or a gateway. */
+    public NodeRouting(@Nullable Boolean hub, List<Prefix> offered, List<Prefix> approved) {
+        this(hub, offered, approved, null, null, null);
+    }
+
+    /** Returns the approved routes for which this node is the active router. */
+    public List<Prefix> activeRoutes() {
+        List<Prefix> standbyRoutes = standby;
+        return standbyRoutes == null
+                ? approved
+                : approved.stream()
+                        .filter(route -> !standbyRoutes.contains(route))
+                        .toList();
+    }
+
+    /** Returns a copy in which this node is the active or a standby router for one of its approved routes. */
+    public NodeRouting withActiveRoute(Prefix route, boolean active) {
+        List<Prefix> activeBefore = activeRoutes();
+        List<Prefix> standbyRoutes = approved.stream()
+                .filter(candidate -> candidate.equals(route) ? !active : !activeBefore.contains(candidate))
+                .toList();
+        return new NodeRouting(hub, offered, approved, standbyRoutes, gateway, bypassed);
+    }
+
+    public NodeRouting withGateway(@Nullable NodeId node) {
+        return new NodeRouting(hub, offered, approved, standby, node, bypassed);
+    }
+
+    public boolean isBypassed() {
+        return Boolean.TRUE.equals(bypassed);
+    }
+
+    public NodeRouting withBypassed(boolean newBypassed) {
+        return new NodeRouting(hub, offered, approved, standby, gateway, newBypassed ? Boolean.TRUE : null);
+    }
+
+    public NodeRouting withHub(boolean newHub) {
+        return new NodeRouting(newHub, offered, approved, standby, gateway, bypassed);
+    }
+
+    /** Returns a copy with the given advertised routes. Routes that are no longer advertised lose their approval. */
+    public NodeRouting withAdvertised(List<Prefix> routes) {
+        return new NodeRouting(
+                hub, routes, approved.stream().filter(routes::contains).toList(), standby, gateway, bypassed);
+    }
+
+    public NodeRouting withApproved(List<Prefix> routes) {
+        return new NodeRouting(hub, offered, routes, standby, gateway, bypassed);
+    }
+}

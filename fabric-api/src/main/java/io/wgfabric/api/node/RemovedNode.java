@@ -1,0 +1,27 @@
+package io.wgfabric.api.node;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.security.Actor;
+import java.time.Instant;
+import java.util.Objects;
+
+/**
+ * The tombstone of a removed node.
+ *
+ * @param node the node as it was at removal; its name, keys and addresses may since have been reused
+ * @param removed the time of removal
+ * @param cause the human-readable reason for the removal
+ * @param by the actor that removed the node; the node itself if it left
+ */
+public record RemovedNode(Node node, Instant removed, String cause, Actor by) {
+    public RemovedNode {
+        Objects.requireNonNull(node);
+        Objects.requireNonNull(removed);
+        Objects.requireNonNull(cause);
+        Objects.requireNonNull(by);
+    }
+
+    public NodeId id() {
+        return node.id();
+    }
+}

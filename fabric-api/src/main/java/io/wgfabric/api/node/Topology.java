@@ -1,0 +1,30 @@
+package io.wgfabric.api.node;
+
+import java.util.Locale;
+
+/** The network topology, which determines which nodes have direct tunnels to each other. */
+public enum Topology {
+    /** Full mesh: every node has a tunnel to every other node. */
+    MESH,
+    /** Hub and spoke: every node has a tunnel to each hub, and the hubs forward traffic between spokes. */
+    HUB;
+
+    /** Returns the lower-case name, as accepted by {@link #parse}. */
+    public String text() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    /**
+     * Parses {@code mesh} or {@code hub}.
+     *
+     * @throws IllegalArgumentException for any other text
+     */
+    public static Topology parse(String text) {
+        for (Topology topology : values()) {
+            if (topology.text().equals(text)) {
+                return topology;
+            }
+        }
+        throw new IllegalArgumentException("invalid topology: must be 'mesh' or 'hub'");
+    }
+}

@@ -1,0 +1,161 @@
+package io.wgfabric.api.policy;
+
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.net.PortRange;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The access control list (ACL) that decides which nodes may connect to which. Without a policy all traffic between
+ * nodes is allowed; with one, traffic that no rule allows is denied. The fabric's own control traffic is always
+ * allowed.
+ *
+ * <p>Immutable. The constructor does not validate the policy; see {@link #validationError}.
+ *
+ * @param groups named lists of selectors, which cannot be nested; null if there are none
+ * @param rules at most {@link Limits#MAX_POLICY_RULES} rules; their order does not affect what is allowed
+ * @param tests at most {@link Limits#MAX_POLICY_TESTS} assertions that must hold for the policy to be accepted; may be
+ *     null, in which case {@link #tests()} is empty
+ */
+public record AccessPolicy(
+        @Nullable SortedMap<String, List<Selector>> groups,
+        List<AccessRule> rules,
+        @Nullable List<AccessTest> tests) {
+
+    /**
+     * An assertion that a policy allows or denies certain ports between sources and destinations.
+     *
+     * @param from the sources; the assertion must hold for each of them
+     * @param to the destinations; the assertion must hold for each of them
+     * @param allow ports that must all be allowed; null for none
+     * @param deny ports that must all be denied; null for none
+     */
+    public record AccessTest(
+            Selector from,
+            Selector to,
+            @Nullable List<PortRange> allow,
+            @Nullable List<PortRange> deny) {
+        public AccessTest {
+            allow = allow == null || allow.isEmpty() ? null : List.copyOf(allow);
+            deny = deny == null || deny.isEmpty() ? null : List.copyOf(deny);
+        }
+    }
+
+    public AccessPolicy {
+        groups = groups == null || groups.isEmpty() ? null : Collections.unmodifiableSortedMap(copy(groups));
+        rules = List.copyOf(rules);
+        tests = tests == null || tests.isEmpty() ? null : List.copyOf(tests);
+    }
+
+    private static SortedMap<String, List<Selector>> copy(SortedMap<String, List<Selector>> groups) {
+        SortedMap<String, List<Selector>> copy = new TreeMap<>();
+        groups.forEach((name, members) -> copy.put(name, List.copyOf(members)));
+        return copy;
+    }
+
+    /**
+     * Checks the policy's limits, groups and rules, and returns the first error as one line, or empty if the policy is
+     * valid. Does not run the policy's tests.
+     *
+     * <p>The state machine hashes these messages into the replicated state, so changing them requires a new feature
+     * level.
+     */
+    public Optional<String> validationError() {
+        if (rules.size() > Limits.MAX_POLICY_RULES || tests().size() > Limits.MAX_POLICY_TESTS) {
+            return Optional.of("a policy has at most " + Limits.MAX_POLICY_RULES + " rules and "
+                    + Limits.MAX_POLICY_TESTS + " tests; say more with each, by groups and tags");
+        }
+        SortedMap<String, List<Selector>> definedGroups = groups == null ? Collections.emptySortedMap() : groups;
+        for (String name : definedGroups.keySet()) {
+            if (!isValidGroupName(name)) {
+                return Optional.of(
+                        "'" + name + "' is no name of a group; use a-z 0-9 _ and -, and begin with a letter");
+            }
+            if (definedGroups.get(name).stream().anyMatch(member -> member.kind() == Selector.Kind.GROUP)) {
+                return Optional.of("group " + name + " has a group in it; name its members instead");
+            }
+        }
+        Optional<String> undefinedGroupError = selectors()
+                .filter(selector ->
+                        selector.kind() == Selector.Kind.GROUP && !definedGroups.containsKey(selector.value()))
+                .map(selector -> "there is no group " + selector + " in this policy; a node is written as node:"
+                        + selector + ", a tag as tag:" + selector)
+                .findFirst();
+        if (undefinedGroupError.isPresent()) {
+            return undefinedGroupError;
+        }
+        for (AccessRule rule : rules) {
+            if (rule.from().isEmpty() || rule.to().isEmpty()) {
+                return Optional.of("a rule says from whom and to whom; * is every node");
+            }
+            if (rule.from().contains(Selector.INTERNET)) {
+                return Optional.of("nothing comes into the fabric from the internet, so no rule opens it from there");
+            }
+        }
+        long selectorCount = rules.stream()
+                .flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream()))
+                .mapToLong(selector -> selector.kind() == Selector.Kind.GROUP
+                        ? definedGroups
+                                .getOrDefault(selector.value(), List.of())
+                                .size()
+                        : 1)
+                .sum();
+        return selectorCount <= Limits.MAX_POLICY_SELECTORS
+                ? Optional.empty()
+                : Optional.of(
+                        "with its groups put in, this policy names " + selectorCount + " nodes, tags and networks; "
+                                + Limits.MAX_POLICY_SELECTORS + " is the limit: use tags for large groups");
+    }
+
+    /** Returns all selectors that appear in the rules, tests and groups. */
+    public Stream<Selector> selectors() {
+        return Stream.of(
+                        rules.stream().flatMap(rule -> Stream.concat(rule.from().stream(), rule.to().stream())),
+                        tests().stream().flatMap(test -> Stream.of(test.from(), test.to())),
+                        Stream.ofNullable(groups)
+                                .flatMap(groupMap -> groupMap.values().stream())
+                                .flatMap(List::stream))
+                .flatMap(stream -> stream);
+    }
+
+    private static boolean isValidGroupName(String name) {
+        try {
+            return Selector.parse(name).kind() == Selector.Kind.GROUP;
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+
+    /** Returns the rules with every group replaced by its members. */
+    public List<AccessRule> expandedRules() {
+        List<AccessRule> expanded = new ArrayList<>();
+        for (AccessRule rule : rules) {
+            expanded.add(new AccessRule(expandGroups(rule.from()), expandGroups(rule.to()), rule.ports()));
+        }
+        return expanded;
+    }
+
+    /** Returns the given selectors with every group replaced by its members. */
+    public List<Selector> expandGroups(List<Selector> selectors) {
+        if (groups == null) {
+            return selectors;
+        }
+        return selectors.stream()
+                .flatMap(selector -> selector.kind() == Selector.Kind.GROUP
+                        ? groups.getOrDefault(selector.value(), List.of()).stream()
+                        : Stream.of(selector))
+                .distinct()
+                .toList();
+    }
+
+    @Override
+    public List<AccessTest> tests() {
+        return tests == null ? List.of() : tests;
+    }
+}

@@ -1,0 +1,5 @@
+/** The access policy: ACL rules and the selectors that they match. */
+@NullMarked
+package io.wgfabric.api.policy;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,86 @@
+package io.wgfabric.api.security;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The settings of the OpenID Connect provider through which users sign in. A user's groups at the provider determine
+ * the access level in the fabric. Contains no secrets, because the fabric is a public client (RFC 6749 section 2.1).
+ * Immutable.
+ *
+ * @param issuer the issuer URL, at most 256 characters; {@code https}, or {@code http} on a loopback address
+ * @param client the fabric's client ID at the provider
+ * @param scopes the scopes to request, which must include {@code openid}
+ * @param groupsClaim the ID token claim that lists the user's groups
+ * @param roles the access level of each group; a user gets the highest level among their groups, and no access without
+ *     one
+ * @param recheck how often an account is revalidated, from 5 seconds to 1 hour; an account that is disabled at the
+ *     provider loses access within this time
+ */
+public record IdentityProvider(
+        String issuer,
+        String client,
+        List<String> scopes,
+        String groupsClaim,
+        Map<String, Operator.AccessLevel> roles,
+        Duration recheck) {
+    private static final int MAX_LENGTH = 256;
+    private static final int MAX_ITEMS = 100;
+    private static final Duration MIN_RECHECK = Duration.ofSeconds(5);
+    private static final Duration MAX_RECHECK = Duration.ofHours(1);
+    private static final Pattern SECURE_URL_PATTERN = Pattern.compile(
+            "(https://[A-Za-z0-9.:\\[\\]-]+|http://(127\\.0\\.0\\.1|localhost|\\[::1])(:[0-9]+)?)(/[!-~]*)?");
+
+    /**
+     * Creates provider settings.
+     *
+     * @throws IllegalArgumentException if a value is invalid, or there are more than 100 scopes and roles in total
+     */
+    public IdentityProvider {
+        scopes = List.copyOf(scopes);
+        roles = Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(roles)));
+        if (issuer.length() > MAX_LENGTH || !isSecureUrl(issuer)) {
+            throw new IllegalArgumentException(
+                    "invalid issuer: expected an HTTPS URL such as https://id.example.net/realms/staff");
+        }
+        if (!scopes.contains("openid") || roles.isEmpty() || scopes.size() + roles.size() > MAX_ITEMS) {
+            throw new IllegalArgumentException(
+                    "identity provider needs the openid scope and at least one group role, with at most " + MAX_ITEMS
+                            + " scopes and roles in total");
+        }
+        boolean printable = Stream.of(List.of(client, groupsClaim), scopes, roles.keySet())
+                .flatMap(Collection::stream)
+                .allMatch(value -> !value.isBlank()
+                        && value.length() <= MAX_LENGTH
+                        && value.chars().noneMatch(Character::isISOControl));
+        if (!printable) {
+            throw new IllegalArgumentException("client ID, groups claim, scopes and group names must be 1 to "
+                    + MAX_LENGTH + " printable characters");
+        }
+        if (recheck.compareTo(MIN_RECHECK) < 0 || recheck.compareTo(MAX_RECHECK) > 0) {
+            throw new IllegalArgumentException("recheck interval must be between 5 seconds and 1 hour");
+        }
+    }
+
+    /**
+     * Returns whether the URL uses HTTPS, or HTTP on a loopback address, so that requests to it cannot be intercepted
+     * on the network.
+     */
+    public static boolean isSecureUrl(String url) {
+        return SECURE_URL_PATTERN.matcher(url).matches();
+    }
+
+    /** Returns the highest access level granted to any of the groups, or empty if none of them has a role. */
+    public Optional<Operator.AccessLevel> accessLevelFor(Collection<String> groups) {
+        return groups.stream().map(roles::get).filter(Objects::nonNull).max(Comparator.naturalOrder());
+    }
+}

@@ -1,0 +1,45 @@
+package io.wgfabric.api.security;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.OperatorId;
+import java.util.Locale;
+import java.util.Objects;
+
+/**
+ * An API credential for a person or program, with a name and an access level.
+ *
+ * @param name the unique name, 1 to {@link Limits#MAX_TAG_LENGTH} characters
+ * @param secretHash the SHA-256 of the credential's secret; the secret itself is never stored
+ */
+public record Operator(OperatorId id, String name, AccessLevel access, Bytes secretHash) {
+
+    public Operator {
+        Objects.requireNonNull(id);
+        Objects.requireNonNull(access);
+        if (secretHash.length() != 32 || name.isEmpty() || name.length() > Limits.MAX_TAG_LENGTH) {
+            throw new IllegalArgumentException("operator name must be 1 to " + Limits.MAX_TAG_LENGTH
+                    + " characters and secret hash must be 32 bytes");
+        }
+    }
+
+    /** The access level (role) of an operator or user. Each level includes the permissions of those before it. */
+    public enum AccessLevel {
+        VIEWER,
+        OPERATOR,
+        ADMIN;
+
+        public static AccessLevel parse(String text) {
+            for (AccessLevel access : values()) {
+                if (access.text().equals(text)) {
+                    return access;
+                }
+            }
+            throw new IllegalArgumentException("invalid operator role: must be 'viewer', 'operator' or 'admin'");
+        }
+
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+}

@@ -1,0 +1,28 @@
+package io.wgfabric.api.security;
+
+/**
+ * The cluster-wide state of WireGuard pre-shared keys (PSKs).
+ *
+ * <p>The PSK of each pair is derived from a cluster secret, and the secrets are numbered by generation. A WireGuard key
+ * carries the generation that was active when the key was published, and a pair uses the lower generation of its two
+ * keys. Both ends therefore agree on the PSK, and enabling or disabling PSKs interrupts no tunnel.
+ *
+ * @param generation the generation of the newest secret, or 0 if there has never been one; never decreases
+ * @param on whether the newest generation is active
+ */
+public record PresharedKeyState(int generation, boolean on) {
+    /** The state of a cluster in which PSKs have never been enabled. */
+    public static final PresharedKeyState INITIAL = new PresharedKeyState(0, false);
+
+    public PresharedKeyState {
+        if (generation < 0 || (on && generation == 0)) {
+            throw new IllegalArgumentException(
+                    "PSK generation must not be negative, and must be at least 1 when PSKs are enabled");
+        }
+    }
+
+    /** Returns the generation that a newly published key gets, or 0 if PSKs are disabled. */
+    public int activeGeneration() {
+        return on ? generation : 0;
+    }
+}

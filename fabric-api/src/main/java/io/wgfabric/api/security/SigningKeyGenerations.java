@@ -1,0 +1,43 @@
+package io.wgfabric.api.security;
+
+import java.time.Instant;
+import java.util.Objects;
+
+/**
+ * The generations of a signing key that are currently trusted. Outside a rotation all three numbers are equal. A
+ * rotation publishes a new generation, activates it, and then retires the old one, so at most two exist at a time.
+ *
+ * @param oldest the oldest generation whose signatures are still trusted
+ * @param used the active generation, which signs
+ * @param newest the newest published generation, which every manager already trusts
+ * @param since when any of these last changed
+ */
+public record SigningKeyGenerations(int oldest, int used, int newest, Instant since) {
+    /** The generations of a key that has never been rotated. */
+    public static final SigningKeyGenerations INITIAL = new SigningKeyGenerations(1, 1, 1, Instant.EPOCH);
+
+    public SigningKeyGenerations {
+        Objects.requireNonNull(since);
+        if (oldest < 1 || used < oldest || newest < used || newest > oldest + 1) {
+            throw new IllegalArgumentException(
+                    "invalid signing key generations: must satisfy 1 <= oldest <= used <= newest <= oldest + 1");
+        }
+    }
+
+    /** Returns true unless a rotation is in progress. */
+    public boolean isStable() {
+        return oldest == newest;
+    }
+
+    public SigningKeyGenerations withNextPublished(Instant now) {
+        return new SigningKeyGenerations(oldest, used, newest + 1, now);
+    }
+
+    public SigningKeyGenerations withNextActive(Instant now) {
+        return new SigningKeyGenerations(oldest, newest, newest, now);
+    }
+
+    public SigningKeyGenerations withOldRetired(Instant now) {
+        return new SigningKeyGenerations(used, used, newest, now);
+    }
+}

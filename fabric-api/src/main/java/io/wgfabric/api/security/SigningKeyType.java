@@ -1,0 +1,31 @@
+package io.wgfabric.api.security;
+
+import java.util.Locale;
+
+/** The types of key with which the cluster signs. Each is rotated separately. */
+public enum SigningKeyType {
+    /** The key that signs join tokens. */
+    TOKEN,
+    /** The key that signs netmaps. */
+    CONFIG,
+    /** The CA key, which signs certificates. */
+    AUTHORITY;
+
+    /**
+     * Parses {@code token}, {@code config} or {@code authority}.
+     *
+     * @throws IllegalArgumentException for any other text
+     */
+    public static SigningKeyType parse(String text) {
+        for (SigningKeyType key : values()) {
+            if (key.text().equals(text)) {
+                return key;
+            }
+        }
+        throw new IllegalArgumentException("invalid signing key: must be 'token', 'config' or 'authority'");
+    }
+
+    public String text() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,5 @@
+/** Actors, operators, join tokens, authorization and the public state of the cluster's keys. */
+@NullMarked
+package io.wgfabric.api.security;
+
+import org.jspecify.annotations.NullMarked;

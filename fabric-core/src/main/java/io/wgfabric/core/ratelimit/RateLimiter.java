@@ -1,0 +1,67 @@
+package io.wgfabric.core.ratelimit;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/**
+ * A token bucket rate limiter (as in RFC 2697) with one bucket per source: the IP address of an unauthenticated client,
+ * or the ID of an authenticated one. Thread-safe.
+ */
+public final class RateLimiter {
+    /**
+     * The maximum number of tracked sources. The least recently used one is evicted and later starts with a full
+     * bucket.
+     */
+    private static final int MAX_SOURCES = 10_000;
+
+    private static final class Bucket {
+        private double tokens;
+        private long lastRefillNanos;
+    }
+
+    private final LongSupplier nanoTime;
+    private final int burst;
+    private final double perSecond;
+    private final Map<String, Bucket> buckets = new LinkedHashMap<>(64, 0.75f, true) {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, Bucket> eldest) {
+            return size() > MAX_SOURCES;
+        }
+    };
+
+    /**
+     * @param nanoTime a monotonic clock such as {@link System#nanoTime}
+     * @param burst the number of requests that a source may send at once
+     * @param perSecond the sustained number of requests per second
+     */
+    public RateLimiter(LongSupplier nanoTime, int burst, double perSecond) {
+        this.nanoTime = nanoTime;
+        this.burst = burst;
+        this.perSecond = perSecond;
+    }
+
+    /** Consumes one token, or returns false if the source has exceeded its rate limit. */
+    public synchronized boolean tryAcquire(String address) {
+        long now = nanoTime.getAsLong();
+        Bucket bucket = buckets.computeIfAbsent(SourceAddresses.normalize(address), source -> {
+            Bucket created = new Bucket();
+            created.lastRefillNanos = now;
+            created.tokens = burst;
+            return created;
+        });
+        bucket.tokens = Math.min(burst, bucket.tokens + (now - bucket.lastRefillNanos) * 1e-9 * perSecond);
+        bucket.lastRefillNanos = now;
+        if (bucket.tokens < 1) {
+            return false;
+        }
+        bucket.tokens--;
+        return true;
+    }
+
+    synchronized int sourceCount() {
+        return buckets.size();
+    }
+}

@@ -1,0 +1,412 @@
+package io.wgfabric.core.state.model;
+
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.AddressStatus;
+import io.wgfabric.api.net.PoolUsage;
+import io.wgfabric.api.net.Prefix;
+import java.math.BigInteger;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+
+/**
+ * Allocates overlay addresses from pools and tracks their leases, holds and reservations. Immutable; each operation is
+ * O(log n) in the number of addresses that are not free.
+ *
+ * <p>An address is leased, on hold, reserved or free. These states are exclusive, except that a reserved address can
+ * also be leased or on hold. Free addresses are allocated first, in pool order, and only then those whose hold has
+ * expired, oldest first, so that reuse is delayed as long as possible. Above {@link Limits#ADDRESS_REUSE_THRESHOLD}
+ * holds the preference is reversed; otherwise a pool of 2^64 addresses would have to track every address that it ever
+ * allocated.
+ *
+ * @param leases the node that leases each address
+ * @param holds addresses in cool-down or held for a token, including expired holds
+ * @param expiryQueue the holds on unreserved addresses, ordered by expiry
+ * @param reserved the node name for which each address is reserved
+ * @param reservationsByName the reserved addresses, indexed by name and address family
+ */
+public record AddressAllocator(
+        List<AddressPool> pools,
+        TreePMap<Address, NodeId> leases,
+        TreePMap<Address, AddressHold> holds,
+        TreePMap<HoldExpiry, Address> expiryQueue,
+        TreePMap<Address, NodeName> reserved,
+        TreePMap<ReservationKey, Address> reservationsByName,
+        FreeAddressRanges free) {
+
+    /**
+     * A prefix and its allocatable range, which excludes the network address and the IPv4 broadcast address (RFC 4291
+     * section 2.6.1, RFC 919 section 7). Nothing is excluded from a /31, /32, /127 or /128 (RFC 3021, RFC 6164).
+     */
+    public record AddressPool(Prefix prefix, Address first, Address last) {
+        public static AddressPool of(Prefix prefix) {
+            boolean noSpecialAddresses = prefix.address().bits() - prefix.length() <= 1;
+            Address last = prefix.at(prefix.size().subtract(BigInteger.ONE));
+            return new AddressPool(
+                    prefix,
+                    noSpecialAddresses ? prefix.address() : prefix.address().next(),
+                    noSpecialAddresses || !prefix.isV4() ? last : last.previous());
+        }
+
+        /** Returns whether the address is in the allocatable range. */
+        public boolean contains(Address address) {
+            return first.compareTo(address) <= 0 && address.compareTo(last) <= 0;
+        }
+
+        /** Returns the number of allocatable addresses. */
+        public BigInteger size() {
+            return prefix.indexOf(last).subtract(prefix.indexOf(first)).add(BigInteger.ONE);
+        }
+    }
+
+    /**
+     * A temporary block on allocating an address, either as a cool-down or for a join token.
+     *
+     * @param until when the hold expires
+     * @param token the token that has this fixed address; null for the cool-down after a node's removal
+     */
+    public record AddressHold(Instant until, @Nullable TokenId token) {}
+
+    /** The key of the expiry queue, ordered by address family and then by expiry time. */
+    public record HoldExpiry(Instant until, Address address) implements Comparable<HoldExpiry> {
+        /** Returns a key that sorts before every hold of the given address family. */
+        static HoldExpiry first(boolean v4) {
+            return new HoldExpiry(Instant.MIN, Address.of(new byte[v4 ? 4 : 16]));
+        }
+
+        @Override
+        public int compareTo(HoldExpiry other) {
+            int byFamily = Integer.compare(address.bits(), other.address.bits());
+            if (byFamily != 0) {
+                return byFamily;
+            }
+            int byTime = until.compareTo(other.until);
+            return byTime != 0 ? byTime : address.compareTo(other.address);
+        }
+    }
+
+    /** The key of the reservation index. A name has at most one reserved address per family. */
+    public record ReservationKey(NodeName name, boolean v4) implements Comparable<ReservationKey> {
+        @Override
+        public int compareTo(ReservationKey other) {
+            int byName = name.compareTo(other.name);
+            return byName != 0 ? byName : Boolean.compare(v4, other.v4);
+        }
+    }
+
+    /** An allocated address and the updated allocator. */
+    public record Allocation(Address address, AddressAllocator allocator) {}
+
+    public static AddressAllocator empty() {
+        return of(List.of());
+    }
+
+    /** Creates an allocator in which all addresses are free. */
+    public static AddressAllocator of(List<Prefix> pools) {
+        return restore(pools, TreePMap.empty(), TreePMap.empty(), TreePMap.empty());
+    }
+
+    /** Restores an allocator from the data in a snapshot and rebuilds its indexes. */
+    public static AddressAllocator restore(
+            List<Prefix> pools,
+            TreePMap<Address, NodeId> leases,
+            TreePMap<Address, AddressHold> holds,
+            TreePMap<Address, NodeName> reserved) {
+        List<AddressPool> addressPools = pools.stream().map(AddressPool::of).toList();
+        FreeAddressRanges free = FreeAddressRanges.empty();
+        for (AddressPool pool : addressPools) {
+            free = free.withPool(pool);
+        }
+        for (Address address : leases.keySet()) {
+            free = free.minus(address);
+        }
+        TreePMap<HoldExpiry, Address> expiryQueue = TreePMap.empty();
+        for (Map.Entry<Address, AddressHold> hold : holds.entrySet()) {
+            free = free.minus(hold.getKey());
+            if (!reserved.containsKey(hold.getKey())) {
+                expiryQueue = expiryQueue.plus(new HoldExpiry(hold.getValue().until(), hold.getKey()), hold.getKey());
+            }
+        }
+        TreePMap<ReservationKey, Address> reservationsByName = TreePMap.empty();
+        for (Map.Entry<Address, NodeName> reservation : reserved.entrySet()) {
+            free = free.minus(reservation.getKey());
+            reservationsByName = reservationsByName.plus(
+                    new ReservationKey(
+                            reservation.getValue(), reservation.getKey().isV4()),
+                    reservation.getKey());
+        }
+        return new AddressAllocator(addressPools, leases, holds, expiryQueue, reserved, reservationsByName, free);
+    }
+
+    public AddressAllocator withPool(Prefix prefix) {
+        AddressPool pool = AddressPool.of(prefix);
+        List<AddressPool> newPools = new ArrayList<>(pools);
+        newPools.add(pool);
+        return new AddressAllocator(
+                List.copyOf(newPools), leases, holds, expiryQueue, reserved, reservationsByName, free.withPool(pool));
+    }
+
+    public boolean hasPool(boolean v4) {
+        return pools.stream().anyMatch(pool -> pool.prefix().isV4() == v4);
+    }
+
+    private AddressPool poolOf(Address address) {
+        return pools.stream()
+                .filter(pool -> pool.contains(address))
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException("address " + address + " does not belong to any pool"));
+    }
+
+    /** Leases an available address of the given family to a node, or returns empty if all pools are exhausted. */
+    public Optional<Allocation> allocate(boolean v4, NodeId node, Instant now) {
+        Address selected;
+        if (expiryQueue.size() > Limits.ADDRESS_REUSE_THRESHOLD) {
+            Address reusable = nextReusable(v4, now);
+            selected = reusable == null ? nextUnused(v4) : reusable;
+        } else {
+            Address unused = nextUnused(v4);
+            selected = unused == null ? nextReusable(v4, now) : unused;
+        }
+        return Optional.ofNullable(selected).map(address -> new Allocation(address, lease(address, node)));
+    }
+
+    public @Nullable Address nextUnused(boolean v4) {
+        for (AddressPool pool : pools) {
+            Address first = pool.prefix().isV4() == v4 ? free.firstOf(pool) : null;
+            if (first != null) {
+                return first;
+            }
+        }
+        return null;
+    }
+
+    private @Nullable Address nextReusable(boolean v4, Instant now) {
+        HoldExpiry first = earliestExpiry(v4);
+        return first == null || first.until().isAfter(now) ? null : first.address();
+    }
+
+    /** Returns the hold of the given address family that expires first, or null if there is none. */
+    public @Nullable HoldExpiry earliestExpiry(boolean v4) {
+        HoldExpiry first = expiryQueue.ceilingKey(HoldExpiry.first(v4));
+        return first == null || first.address().isV4() != v4 ? null : first;
+    }
+
+    /** Returns whether the address is in the allocatable range of some pool. */
+    public boolean isAllocatable(Address address) {
+        return pools.stream().anyMatch(pool -> pool.contains(address));
+    }
+
+    /** Returns an error message if the address can never be allocated, otherwise null. */
+    public @Nullable String checkAllocatable(Address address) {
+        if (isAllocatable(address)) {
+            return null;
+        }
+        return pools.stream().anyMatch(pool -> pool.prefix().contains(address))
+                ? "address " + address + " is the network's own; choose another"
+                : "address " + address + " lies in no pool of this cluster; see 'fabric ipam list' for the pools";
+    }
+
+    /**
+     * Returns an error message if the given fixed address cannot be leased now, otherwise null.
+     *
+     * @param name the name of the node that would get it; null if not yet known
+     */
+    public @Nullable String checkAvailable(
+            Address address, @Nullable NodeName name, @Nullable TokenId token, Instant now) {
+        String error = checkAllocatable(address);
+        if (error != null) {
+            return error;
+        }
+        NodeId holder = leases.get(address);
+        if (holder != null) {
+            return "address " + address + " belongs to node " + holder + "; choose another";
+        }
+        NodeName owner = reserved.get(address);
+        if (owner != null) {
+            return name == null || name.equals(owner)
+                    ? null
+                    : "address " + address + " is reserved for node " + owner + "; choose another";
+        }
+        AddressHold hold = activeHold(address, now);
+        if (hold == null || (token != null && token.equals(hold.token()))) {
+            return null;
+        }
+        return hold.token() != null
+                ? "address " + address + " is kept for token " + hold.token() + " until " + hold.until()
+                        + "; choose another"
+                : "address " + address + " rests until " + hold.until() + " since its last node left; choose another";
+    }
+
+    /** Returns the address reserved for the given name and family, or null if there is none. */
+    public @Nullable Address reservedFor(NodeName name, boolean v4) {
+        return reservationsByName.get(new ReservationKey(name, v4));
+    }
+
+    /** Returns whether the address is in cool-down and is not leased, reserved or held for a token. */
+    public boolean isCoolingDown(Address address, Instant now) {
+        AddressHold hold = activeHold(address, now);
+        return hold != null && hold.token() == null && !leases.containsKey(address) && !reserved.containsKey(address);
+    }
+
+    /** Returns the token for which the address is currently held, or null if there is none. */
+    public @Nullable TokenId holdingToken(Address address, Instant now) {
+        AddressHold hold = activeHold(address, now);
+        return hold == null ? null : hold.token();
+    }
+
+    /** Returns the unexpired hold on the address, or null if there is none. */
+    public @Nullable AddressHold activeHold(Address address, Instant now) {
+        AddressHold hold = holds.get(address);
+        return hold == null || !hold.until().isAfter(now) ? null : hold;
+    }
+
+    public PoolUsage usage(AddressPool pool) {
+        return new PoolUsage(
+                pool.prefix(),
+                pool.size(),
+                countWithin(leases, pool),
+                countWithin(reserved, pool),
+                countWithin(holds, pool));
+    }
+
+    private static int countWithin(TreePMap<Address, ?> map, AddressPool pool) {
+        return map.subMap(pool.first(), true, pool.last(), true).size();
+    }
+
+    /** Returns the status of an address that belongs to a pool. */
+    public AddressStatus usage(Address address, Instant now) {
+        NodeId node = leases.get(address);
+        NodeName owner = reserved.get(address);
+        AddressHold hold = activeHold(address, now);
+        AddressStatus.State state;
+        if (node != null) {
+            state = AddressStatus.State.LEASED;
+        } else if (owner != null) {
+            state = AddressStatus.State.RESERVED;
+        } else if (hold != null) {
+            state = hold.token() == null ? AddressStatus.State.RESTING : AddressStatus.State.HELD;
+        } else {
+            state = AddressStatus.State.FREE;
+        }
+        return new AddressStatus(
+                address,
+                state,
+                node,
+                owner,
+                hold == null ? null : hold.token(),
+                hold == null || owner != null ? null : hold.until());
+    }
+
+    /** Returns the next page of leased, held or reserved addresses in ascending order. */
+    public List<Address> listAfter(@Nullable Address last, int limit) {
+        TreeSet<Address> addresses = new TreeSet<>();
+        for (TreePMap<Address, ?> map : List.<TreePMap<Address, ?>>of(leases, holds, reserved)) {
+            TreePMap<Address, ?> tail = last == null ? map : map.tailMap(last, false);
+            tail.keySet().stream().limit(limit).forEach(addresses::add);
+        }
+        return addresses.stream().limit(limit).toList();
+    }
+
+    /** Leases a specific address. The caller must have checked that it is available to this node. */
+    public AddressAllocator lease(Address address, NodeId node) {
+        return new AddressAllocator(
+                pools,
+                leases.plus(address, node),
+                holds.minus(address),
+                queueWithout(address),
+                reserved,
+                reservationsByName,
+                free.minus(address));
+    }
+
+    /** Ends a lease and starts the cool-down, during which only a node with a reservation can get the address. */
+    public AddressAllocator release(Address address, Instant until) {
+        if (!leases.containsKey(address)) {
+            return this;
+        }
+        return new AddressAllocator(
+                pools,
+                leases.minus(address),
+                holds.plus(address, new AddressHold(until, null)),
+                reserved.containsKey(address) ? expiryQueue : expiryQueue.plus(new HoldExpiry(until, address), address),
+                reserved,
+                reservationsByName,
+                free);
+    }
+
+    /** Holds a token's fixed address until the token expires. The address must not be leased or in cool-down. */
+    public AddressAllocator holdForToken(Address address, TokenId token, Instant until) {
+        if (reserved.containsKey(address)) {
+            return this;
+        }
+        return new AddressAllocator(
+                pools,
+                leases,
+                holds.plus(address, new AddressHold(until, token)),
+                queueWithout(address).plus(new HoldExpiry(until, address), address),
+                reserved,
+                reservationsByName,
+                free.minus(address));
+    }
+
+    /** Frees the address held for a token that is no longer usable. */
+    public AddressAllocator endTokenHold(Address address, TokenId token) {
+        AddressHold hold = holds.get(address);
+        return hold != null && token.equals(hold.token()) ? endCoolDown(address) : this;
+    }
+
+    /** Reserves an address for a name. The caller must have checked that this is allowed. */
+    public AddressAllocator reserve(Address address, NodeName name, Instant now) {
+        return new AddressAllocator(
+                pools,
+                leases,
+                activeHold(address, now) == null ? holds.minus(address) : holds,
+                queueWithout(address),
+                reserved.plus(address, name),
+                reservationsByName.plus(new ReservationKey(name, address.isV4()), address),
+                free.minus(address));
+    }
+
+    /** Deletes a reservation. Any cool-down of the address continues. */
+    public AddressAllocator unreserve(Address address) {
+        NodeName name = reserved.get(address);
+        if (name == null) {
+            return this;
+        }
+        AddressHold hold = holds.get(address);
+        return new AddressAllocator(
+                pools,
+                leases,
+                holds,
+                hold == null ? expiryQueue : expiryQueue.plus(new HoldExpiry(hold.until(), address), address),
+                reserved.minus(address),
+                reservationsByName.minus(new ReservationKey(name, address.isV4())),
+                hold != null || leases.containsKey(address) ? free : free.plus(address, poolOf(address)));
+    }
+
+    /** Ends the hold on an unreserved address and frees it. */
+    public AddressAllocator endCoolDown(Address address) {
+        return new AddressAllocator(
+                pools,
+                leases,
+                holds.minus(address),
+                queueWithout(address),
+                reserved,
+                reservationsByName,
+                free.plus(address, poolOf(address)));
+    }
+
+    private TreePMap<HoldExpiry, Address> queueWithout(Address address) {
+        AddressHold hold = holds.get(address);
+        return hold == null ? expiryQueue : expiryQueue.minus(new HoldExpiry(hold.until(), address));
+    }
+}

@@ -1,0 +1,94 @@
+package io.wgfabric.core.state.model;
+
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.security.Actor;
+import java.time.Instant;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
+
+/**
+ * Stores the outcome of each request ID, so that a retry returns the original outcome. Immutable.
+ *
+ * <p>An outcome is evicted only when {@link Limits#MIN_RETAINED_OUTCOMES} newer ones exist and it is older than
+ * {@link Limits#OUTCOME_RETENTION}. Age is measured in cluster uptime, which clock adjustments do not affect, and from
+ * the time of the outcome, because every attempt has its own envelope. A retry within that period is therefore never
+ * applied twice: if the table reaches {@link Limits#MAX_RETAINED_OUTCOMES} (5,000 commands per second for a minute),
+ * new commands are rejected instead. A later retry may be treated as a new command, guarded only by its own
+ * preconditions, such as name uniqueness.
+ *
+ * @param order the request keys by the revision of their outcome
+ * @param uptime the {@linkplain FabricState#uptime cluster uptime} at the latest command; null below feature level 3,
+ *     where age is measured in the state's time
+ */
+public record IdempotencyTable(
+        TreePMap<RequestKey, StoredOutcome> outcomes,
+        TreePMap<Long, RequestKey> order,
+        @Nullable Instant uptime) {
+
+    /** A request ID scoped to its actor, so that one actor cannot consume another's IDs. */
+    public record RequestKey(Actor.Kind kind, String actor, RequestId request) implements Comparable<RequestKey> {
+        public static RequestKey of(CommandEnvelope envelope) {
+            return new RequestKey(envelope.actor().kind(), envelope.actor().id(), envelope.request());
+        }
+
+        @Override
+        public int compareTo(RequestKey other) {
+            int byKind = kind.compareTo(other.kind);
+            int byActor = byKind != 0 ? byKind : actor.compareTo(other.actor);
+            return byActor != 0 ? byActor : request.compareTo(other.request);
+        }
+    }
+
+    /**
+     * The outcome of a command, retained for retries.
+     *
+     * @param fingerprint the SHA-256 of the actor and command, which distinguishes a retry from a reused ID
+     * @param time the cluster uptime when the command was applied
+     */
+    public record StoredOutcome(Bytes fingerprint, Outcome outcome, Instant time) {}
+
+    public static IdempotencyTable empty() {
+        return new IdempotencyTable(TreePMap.empty(), TreePMap.empty(), null);
+    }
+
+    public @Nullable StoredOutcome find(RequestKey key) {
+        return outcomes.get(key);
+    }
+
+    /** Returns whether the table is at capacity and nothing can be evicted at the given time. */
+    public boolean isFull(Instant time) {
+        return order.size() >= Limits.MAX_RETAINED_OUTCOMES && !isEvictable(order.firstEntry(), time);
+    }
+
+    public IdempotencyTable plus(RequestKey key, Bytes fingerprint, Outcome outcome, Instant time) {
+        IdempotencyTable table = new IdempotencyTable(
+                outcomes.plus(key, new StoredOutcome(fingerprint, outcome, time)),
+                order.plus(outcome.revision().number(), key),
+                uptime);
+        // Evict up to two outcomes per insert, so that a large table shrinks again at a bounded cost per command.
+        for (int i = 0; i < 2; i++) {
+            Map.Entry<Long, RequestKey> oldest = table.order.firstEntry();
+            if (oldest == null
+                    || table.order.size() <= Limits.MIN_RETAINED_OUTCOMES
+                    || !table.isEvictable(oldest, time)) {
+                break;
+            }
+            table = new IdempotencyTable(
+                    table.outcomes.minus(oldest.getValue()), table.order.minus(oldest.getKey()), uptime);
+        }
+        return table;
+    }
+
+    public IdempotencyTable withUptime(Instant newUptime) {
+        return new IdempotencyTable(outcomes, order, newUptime);
+    }
+
+    private boolean isEvictable(Map.@Nullable Entry<Long, RequestKey> oldest, Instant time) {
+        StoredOutcome stored = oldest == null ? null : outcomes.get(oldest.getValue());
+        return stored == null || !stored.time().plus(Limits.OUTCOME_RETENTION).isAfter(time);
+    }
+}

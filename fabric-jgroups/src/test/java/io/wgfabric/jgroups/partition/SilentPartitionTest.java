@@ -1,0 +1,64 @@
+package io.wgfabric.jgroups.partition;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests that writes continue when hosts are silently cut off from the network. The outage limit is far above what an
+ * idle machine needs, but below the full partition duration, which is what a dead connection that blocks a live one
+ * would cost. {@link PartitionSweepTest} measures the actual outages.
+ */
+@Tag("partitions")
+class SilentPartitionTest {
+    private static final Duration MAX_OUTAGE = Duration.ofSeconds(8);
+
+    /**
+     * Longer than JGroups takes to change its view, so that the test also covers connections closed by a view change.
+     */
+    private static final Duration PARTITION_DURATION = Duration.ofSeconds(14);
+
+    @BeforeEach
+    void requireNamespaces() {
+        assertEquals(Optional.empty(), NamespaceNetwork.missingPrerequisite());
+    }
+
+    private static void assertPassed(PartitionResult... results) {
+        assertEquals(
+                List.of(), Stream.of(results).filter(result -> !result.passed()).toList());
+    }
+
+    @Test
+    void isolatedMemberDoesNotBlockWritesAndRejoins(@TempDir Path directory) throws Exception {
+        try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, 3)) {
+            PartitionResult follower =
+                    cluster.partition(NetworkLink.allOf(PartitionResult.FOLLOWER, 3), PARTITION_DURATION, MAX_OUTAGE);
+            Duration recoveryTime = cluster.heal();
+            // The remaining two members now depend on the links that were just restored.
+            PartitionResult leader =
+                    cluster.partition(NetworkLink.allOf(PartitionResult.LEADER, 3), PARTITION_DURATION, MAX_OUTAGE);
+            assertPassed(follower, leader);
+            assertTrue(
+                    recoveryTime.compareTo(MAX_OUTAGE) < 0,
+                    "catching up over the restored links took too long: " + recoveryTime);
+        }
+    }
+
+    /** The other three members are fully connected, and the coordinator still reaches one of them. */
+    @Test
+    void partitionedJGroupsCoordinatorDoesNotBlockWrites(@TempDir Path directory) throws Exception {
+        try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, 4)) {
+            assertPassed(cluster.partition(
+                    List.of(new NetworkLink(1, 2), new NetworkLink(2, 3)), PARTITION_DURATION, MAX_OUTAGE));
+        }
+    }
+}

@@ -1,0 +1,317 @@
+package io.wgfabric.manager.rest.auth;
+
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.crypto.CertificateRenewalPolicy;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.NodeIdentity;
+import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.manager.RejectionAggregator;
+import io.wgfabric.core.ratelimit.RateLimiter;
+import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.manager.rest.routing.AccessRequirement;
+import io.wgfabric.manager.rest.routing.Caller;
+import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Authenticates and authorizes the caller of every REST request. A certificate proves only who a node was when it was
+ * issued; its current status comes from the replicated state, so a removed or quarantined node is rejected on its next
+ * request. Thread-safe.
+ */
+public final class AuthFilter {
+    /**
+     * Burst size and rate of unauthenticated requests per source address. Credentials are checked first so that other
+     * clients at the same address cannot throttle an authenticated one; this costs a few signature checks during a CA
+     * rotation.
+     */
+    public static final int ANONYMOUS_BURST = 500;
+
+    public static final int ANONYMOUS_PER_SECOND = 50;
+
+    /** Burst size and rate of requests per node. An agent needs one every five seconds, plus a few for its keys. */
+    static final int NODE_BURST = 200;
+
+    static final int NODE_PER_SECOND = 20;
+
+    /**
+     * Burst size and rate of writes per non-admin operator. The limit allows a script to set up a site, but flushing
+     * other entries out of the audit log takes at least five hours.
+     */
+    public static final int OPERATOR_WRITE_BURST = 1_000;
+
+    private static final double OPERATOR_WRITES_PER_SECOND = 0.5;
+
+    private static final String BEARER_PREFIX = "Bearer ";
+
+    /** An ID token starts with a Base64-encoded JSON object (RFC 7515 section 7.1); operator credentials never do. */
+    private static final String ID_TOKEN_PREFIX = BEARER_PREFIX + "ey";
+
+    /** Maximum size of the verified certificate cache. A miss costs one signature check. */
+    private static final int MAX_CACHED_CERTIFICATES = 10_000;
+
+    private final Fabric fabric;
+    private final ClusterTrustManager trust;
+    private final RejectionAggregator rejections;
+    private final InstantSource clock;
+    private final RateLimiter anonymousLimiter;
+    private final RateLimiter nodeLimiter = new RateLimiter(System::nanoTime, NODE_BURST, NODE_PER_SECOND);
+    private final RateLimiter operatorLimiter =
+            new RateLimiter(System::nanoTime, OPERATOR_WRITE_BURST, OPERATOR_WRITES_PER_SECOND);
+    private final SessionStore sessions;
+    private final OidcAuthenticator oidc;
+    private final Map<X509Certificate, NodeIdentity> verified;
+
+    /** The trust bundle against which the cached certificates were verified. Guarded by {@link #verified}. */
+    private @Nullable TrustBundle verifiedCas;
+
+    public AuthFilter(
+            Fabric fabric,
+            ClusterTrustManager trust,
+            RejectionAggregator rejections,
+            RateLimiter anonymousLimiter,
+            SessionStore sessions,
+            OidcAuthenticator oidc,
+            InstantSource clock) {
+        this.fabric = fabric;
+        this.trust = trust;
+        this.rejections = rejections;
+        this.anonymousLimiter = anonymousLimiter;
+        this.sessions = sessions;
+        this.oidc = oidc;
+        this.clock = clock;
+        verified = new LinkedHashMap<>(64, 0.75f, true) {
+            private static final long serialVersionUID = 1L;
+
+            @Override
+            protected boolean removeEldestEntry(Map.Entry<X509Certificate, NodeIdentity> eldest) {
+                return size() > MAX_CACHED_CERTIFICATES;
+            }
+        };
+    }
+
+    /**
+     * Identifies the caller and applies the request rate limits.
+     *
+     * @param chain the client's certificate chain, leaf first; TLS has proved possession of the key
+     * @param authorization the {@code Authorization} header
+     * @param session the session cookie, used only if no credential is presented
+     * @param skipRateLimit whether {@link #rateLimitAnonymous(Caller)} does not apply to this request or is called
+     *     later
+     * @throws ProblemException if an anonymous caller or a node exceeds its rate limit
+     */
+    public Caller authenticate(
+            X509Certificate @Nullable [] chain,
+            @Nullable String authorization,
+            @Nullable String session,
+            String remote,
+            boolean skipRateLimit) {
+        Caller caller = resolveCaller(chain, authorization, session, remote);
+        if (!skipRateLimit) {
+            rateLimitAnonymous(caller);
+        }
+        if (caller instanceof Caller.Member member
+                && !member.node().isManager()
+                && !nodeLimiter.tryAcquire(member.node().id().text())) {
+            throw new ProblemException(429, ProblemType.RATE_LIMITED, "too many requests from this node; retry later");
+        }
+        return caller;
+    }
+
+    /**
+     * Returns the executor on which to authenticate a request. Requests that may block on the identity provider use a
+     * dedicated pool.
+     *
+     * @throws ProblemException if the source exceeds its rate limit; an ID token is counted before it is verified
+     */
+    public Executor executorFor(@Nullable String authorization, @Nullable String session, String remote) {
+        if (authorization != null && authorization.startsWith(ID_TOKEN_PREFIX)) {
+            rateLimitAnonymous(new Caller.Anonymous(truncate(remote), null));
+            return oidc.executor();
+        }
+        return session != null
+                        && sessions.find(session)
+                                .filter(SessionStore.SessionOwner::mayBlock)
+                                .isPresent()
+                ? oidc.executor()
+                : Runnable::run;
+    }
+
+    private static String truncate(String remote) {
+        return remote.length() <= Actor.MAX_LENGTH ? remote : remote.substring(0, Actor.MAX_LENGTH);
+    }
+
+    /** @throws ProblemException if the caller's address has sent too many unauthenticated requests */
+    public void rateLimitAnonymous(Caller caller) {
+        if (!isAuthenticated(caller) && !anonymousLimiter.tryAcquire(caller.remoteAddress())) {
+            rejections.record("any", Reason.TOO_MANY_REQUESTS, caller.remoteAddress());
+            throw new ProblemException(
+                    429, ProblemType.RATE_LIMITED, "too many unauthenticated requests from your address; retry later");
+        }
+    }
+
+    private static boolean isAuthenticated(Caller caller) {
+        return caller.id() != null;
+    }
+
+    /** Returns the ID of the member that this certificate chain authenticates, if any. */
+    public Optional<String> memberId(X509Certificate[] chain) {
+        return resolveCaller(chain, null, null, "") instanceof Caller.Member member
+                ? Optional.of(member.node().id().text())
+                : Optional.empty();
+    }
+
+    private Caller resolveCaller(
+            X509Certificate @Nullable [] chain,
+            @Nullable String authorization,
+            @Nullable String session,
+            String remote) {
+        String remoteAddress = truncate(remote);
+        FabricView view = fabric.view();
+        if (authorization != null && authorization.startsWith(ID_TOKEN_PREFIX)) {
+            return oidc.authenticate(authorization.substring(BEARER_PREFIX.length()), remoteAddress);
+        }
+        if (authorization != null && authorization.startsWith(BEARER_PREFIX)) {
+            return OperatorCredential.parse(authorization.substring(BEARER_PREFIX.length()))
+                    .flatMap(credential -> view.operator(credential.id()).filter(credential::authenticates))
+                    .<Caller>map(operator -> new Caller.OperatorUser(operator, remoteAddress))
+                    .orElse(new Caller.Anonymous(remoteAddress, "operator credential is unknown, or it was revoked"));
+        }
+        if (session != null) {
+            Caller caller = sessions.find(session)
+                    .map(owner -> owner.toCaller(remoteAddress))
+                    .orElse(new Caller.Anonymous(remoteAddress, "session has expired; sign in again"));
+            if (caller instanceof Caller.Anonymous) {
+                sessions.close(session);
+            }
+            return caller;
+        }
+        if (chain == null || chain.length == 0) {
+            return new Caller.Anonymous(remoteAddress, null);
+        }
+        try {
+            return authenticateCertificate(chain, view, remoteAddress);
+        } catch (CertificateException e) {
+            return new Caller.Anonymous(remoteAddress, e.getMessage());
+        }
+    }
+
+    private Caller authenticateCertificate(X509Certificate[] chain, FabricView view, String remoteAddress)
+            throws CertificateException {
+        X509Certificate certificate = chain[0];
+        NodeIdentity identity = verifyIdentity(chain);
+        Node node = view.node(identity.node()).orElse(null);
+        if (node == null) {
+            String cause =
+                    view.removedNode(identity.node()).map(RemovedNode::cause).orElse(null);
+            return new Caller.RemovedMember(identity.node(), cause, view.stateVersion(), remoteAddress);
+        }
+        if (node.role() != identity.role()) {
+            throw new CertificateException("certificate role does not match the node's role");
+        }
+        Instant expires = certificate.getNotAfter().toInstant();
+        Instant now = clock.instant();
+        if (now.isAfter(expires)
+                && !now.isAfter(CertificateRenewalPolicy.renewableUntil(certificate, readmittedAt(node)))) {
+            return new Caller.ExpiredMember(node, "expired at " + expires, view.stateVersion(), remoteAddress);
+        }
+        if (CertificateRenewalPolicy.isNotYetValid(certificate, now)) {
+            Instant notBefore = certificate.getNotBefore().toInstant();
+            return new Caller.ExpiredMember(
+                    node, "is not valid until " + notBefore, view.stateVersion(), remoteAddress);
+        }
+        if (now.isAfter(expires)) {
+            throw new CertificateException("certificate expired at " + expires
+                    + ", too long ago to be renewed; an operator must run: fabric node renew " + node.name());
+        }
+        trust.requireValid(certificate);
+        return new Caller.Member(node, view.stateVersion(), remoteAddress);
+    }
+
+    /** Returns when an operator last readmitted the node, or {@link Instant#EPOCH} if that never happened. */
+    private static Instant readmittedAt(Node node) {
+        return node.status().since().isAfter(node.joined()) ? node.status().since() : Instant.EPOCH;
+    }
+
+    /**
+     * Checks that the caller may use a route, and records a rejection otherwise.
+     *
+     * @param route a fixed name for the audit log
+     * @throws ProblemException if the caller is not allowed
+     */
+    public void authorize(Set<AccessRequirement> allowed, Caller caller, @Nullable String pathNode, String route) {
+        try {
+            AccessRequirement.check(allowed, caller, pathNode);
+        } catch (ProblemException e) {
+            recordRejection(caller, route);
+            throw e;
+        }
+    }
+
+    /** Counts a rejected request for the audit log. */
+    public void recordRejection(Caller caller, String route) {
+        rejections.record(route, Reason.NOT_ALLOWED, caller.remoteAddress());
+    }
+
+    /** @throws ProblemException if a non-admin operator exceeds the write rate limit */
+    public void rateLimitWrite(Caller caller) {
+        if (caller instanceof Caller.ApiUser user
+                && user.access() != Operator.AccessLevel.ADMIN
+                && !operatorLimiter.tryAcquire(user.id())) {
+            throw new ProblemException(
+                    429,
+                    ProblemType.RATE_LIMITED,
+                    "too many changes by this operator; retry later or use an admin credential");
+        }
+    }
+
+    /** @throws ProblemException if the request may be a cross-site request forgery */
+    public void requireSameOrigin(RestExchange exchange, Caller caller, String route) {
+        try {
+            CsrfGuard.requireSameOrigin(exchange);
+        } catch (ProblemException e) {
+            recordRejection(caller, route);
+            throw e;
+        }
+    }
+
+    /** Verifies the certificate chain, ignoring its validity period, and returns the node's identity. */
+    private NodeIdentity verifyIdentity(X509Certificate[] chain) throws CertificateException {
+        X509Certificate certificate = chain[0];
+        TrustBundle trustedCas = trust.trustBundle();
+        NodeIdentity cached;
+        synchronized (verified) {
+            if (!trustedCas.equals(verifiedCas)) {
+                verified.clear();
+                verifiedCas = trustedCas;
+            }
+            cached = verified.get(certificate);
+        }
+        if (cached != null) {
+            return cached;
+        }
+        NodeIdentity identity = trust.verifyIgnoringValidity(chain);
+        synchronized (verified) {
+            if (trustedCas.equals(verifiedCas)) {
+                verified.put(certificate, identity);
+            }
+        }
+        return identity;
+    }
+}

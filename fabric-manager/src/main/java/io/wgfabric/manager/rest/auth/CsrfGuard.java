@@ -1,0 +1,53 @@
+package io.wgfabric.manager.rest.auth;
+
+import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Prevents cross-site request forgery by accepting session cookies only from the web UI. Another site cannot add a
+ * custom header to a request, and the browser reports the request's origin. Either check would suffice; the cookie is
+ * also {@code SameSite=Strict}.
+ */
+public final class CsrfGuard {
+    /** Custom header that the web UI sends and a form or image cannot. Required for all writes from a browser. */
+    public static final String HEADER = "Fabric-Page";
+
+    private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD");
+
+    private CsrfGuard() {}
+
+    /** @throws ProblemException if the request may be a cross-site request forgery */
+    static void requireSameOrigin(RestExchange exchange) {
+        if (!isSameOrigin(
+                SAFE_METHODS.contains(exchange.request().method()),
+                exchange.header(HEADER),
+                exchange.header("Sec-Fetch-Site"),
+                exchange.header("Origin"),
+                origin(exchange))) {
+            throw new ProblemException(
+                    403,
+                    ProblemType.CROSS_SITE,
+                    "session cookies are accepted only from this manager's"
+                            + " web UI; other clients must use a credential");
+        }
+    }
+
+    /** Returns this manager's origin as seen by the client, without the default port (RFC 6454 section 6.2). */
+    public static String origin(RestExchange exchange) {
+        return "https://" + String.valueOf(exchange.header("Host")).replaceFirst(":443$", "");
+    }
+
+    /**
+     * @param site the {@code Sec-Fetch-Site} header (W3C Fetch Metadata), which scripts cannot set
+     * @param ownOrigin this manager's origin as seen by the client
+     */
+    static boolean isSameOrigin(
+            boolean read, @Nullable String header, @Nullable String site, @Nullable String origin, String ownOrigin) {
+        boolean siteAllowed = site == null || site.equals("same-origin") || (read && site.equals("none"));
+        boolean sameOrigin = origin == null || origin.equals(ownOrigin);
+        return siteAllowed && sameOrigin && (read || (header != null && (site != null || origin != null)));
+    }
+}

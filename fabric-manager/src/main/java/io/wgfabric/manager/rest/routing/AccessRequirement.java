@@ -1,0 +1,140 @@
+package io.wgfabric.manager.rest.routing;
+
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.manager.rest.routing.Caller.ApiUser;
+import io.wgfabric.manager.rest.routing.Caller.ExpiredMember;
+import io.wgfabric.manager.rest.routing.Caller.Member;
+import io.wgfabric.manager.rest.routing.Caller.RemovedMember;
+import java.net.InetAddress;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** A category of caller that a route can allow. A route lists several and accepts a caller that matches any. */
+public enum AccessRequirement {
+    ANYONE,
+    /** Any active member. */
+    NODE,
+    /** The active member named in the path. */
+    ITSELF,
+    /** A member that awaits approval. If the path names a node, it must be this member. */
+    PENDING,
+    /** The member named in the path, in any state. */
+    LEAVING,
+    /**
+     * The member named in the path unless it is quarantined, even if its certificate recently expired or is not yet
+     * valid. This lets a node stay pending for longer than a certificate lifetime and still be approved.
+     */
+    RENEWING,
+    /** An active manager. */
+    MANAGER,
+    /** An operator or user with any role. */
+    VIEWER,
+    /** An operator or user with write access. */
+    OPERATOR,
+    /** An operator or user with full access, including to operators, keys and the access policy. */
+    ADMIN,
+    /** Any caller that connects from a loopback address. */
+    LOOPBACK;
+
+    /** @param pathNode the node ID or name in the request path, or null */
+    private boolean allows(Caller caller, @Nullable String pathNode) {
+        return switch (this) {
+            case ANYONE -> true;
+            case NODE -> caller instanceof Member member && member.node().isActive();
+            case ITSELF ->
+                caller instanceof Member member && member.node().isActive() && matchesPath(member.node(), pathNode);
+            case PENDING ->
+                caller instanceof Member member
+                        && member.node().isPending()
+                        && (pathNode == null || matchesPath(member.node(), pathNode));
+            case LEAVING -> caller instanceof Member member && matchesPath(member.node(), pathNode);
+            case RENEWING ->
+                ITSELF.allows(caller, pathNode)
+                        || (pathNode != null && PENDING.allows(caller, pathNode))
+                        || (caller instanceof ExpiredMember expired
+                                && !expired.node().isQuarantined()
+                                && matchesPath(expired.node(), pathNode));
+            case MANAGER ->
+                caller instanceof Member member
+                        && member.node().isActive()
+                        && member.node().isManager();
+            case VIEWER -> caller instanceof ApiUser;
+            case OPERATOR -> caller instanceof ApiUser user && user.access() != AccessLevel.VIEWER;
+            case ADMIN -> caller instanceof ApiUser user && user.access() == AccessLevel.ADMIN;
+            case LOOPBACK -> isLoopback(caller.remoteAddress());
+        };
+    }
+
+    private static boolean matchesPath(Node node, @Nullable String pathNode) {
+        return node.id().text().equals(pathNode) || node.name().text().equals(pathNode);
+    }
+
+    private static boolean isLoopback(String address) {
+        try {
+            // The text is an IP literal taken from the connection, so no DNS lookup occurs.
+            return InetAddress.getByName(address).isLoopbackAddress();
+        } catch (java.net.UnknownHostException e) {
+            return false;
+        }
+    }
+
+    /** @throws ProblemException if the caller meets none of the requirements */
+    public static void check(Set<AccessRequirement> allowed, Caller caller, @Nullable String pathNode) {
+        if (allowed.stream().noneMatch(requirement -> requirement.allows(caller, pathNode))) {
+            throw new ProblemException(rejection(caller));
+        }
+    }
+
+    private static Problem rejection(Caller caller) {
+        if (caller instanceof Caller.Anonymous anonymous) {
+            return Problem.of(
+                    401,
+                    ProblemType.UNAUTHENTICATED,
+                    (anonymous.reason() == null ? "" : anonymous.reason() + "; ")
+                            + "authenticate with a node certificate from this cluster or an operator credential");
+        }
+        if (caller instanceof ExpiredMember expired && !expired.node().isQuarantined()) {
+            return Problem.of(
+                    401,
+                    ProblemType.CERTIFICATE_EXPIRED,
+                    "the certificate of node " + expired.node().name() + " " + expired.reason()
+                            + "; its agent renews it automatically if the clock is correct");
+        }
+        if (caller instanceof ExpiredMember expired) {
+            return quarantined(expired.node(), expired.asOf());
+        }
+        if (caller instanceof RemovedMember removed) {
+            return Problem.asOf(
+                    removed.asOf(),
+                    403,
+                    ProblemType.NODE_REMOVED,
+                    "node " + removed.node() + " is no longer a member of this cluster"
+                            + (removed.cause() == null ? "" : ": removed: " + removed.cause())
+                            + "; join again with a new token");
+        }
+        if (caller instanceof Member member && member.node().isPending()) {
+            return Problem.asOf(member.asOf(), 403, ProblemType.NODE_PENDING, pendingMessage(member.node()));
+        }
+        if (caller instanceof Member member && !member.node().isActive()) {
+            return quarantined(member.node(), member.asOf());
+        }
+        return Problem.of(403, Reason.NOT_ALLOWED, "permission denied; use a credential that allows this operation");
+    }
+
+    private static Problem quarantined(Node node, StateVersion asOf) {
+        return Problem.asOf(
+                asOf,
+                403,
+                ProblemType.NODE_QUARANTINED,
+                "node " + node.name() + " is quarantined: " + node.status().cause());
+    }
+
+    /** Returns the message for a node that awaits approval. */
+    public static String pendingMessage(Node node) {
+        return "node " + node.name() + " is awaiting approval; run: fabric node approve " + node.name();
+    }
+}

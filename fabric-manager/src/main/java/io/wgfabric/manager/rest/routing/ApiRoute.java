@@ -1,0 +1,132 @@
+package io.wgfabric.manager.rest.routing;
+
+import io.wgfabric.core.wire.Page;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One entry of the {@code RouteTable}, used both to serve requests and by the {@code OpenApiGenerator}.
+ *
+ * @param handler invoked only for allowed callers
+ * @param summary a one-line description
+ */
+public record ApiRoute(
+        String method,
+        String path,
+        Set<AccessRequirement> allowed,
+        Consumer<RestExchange> handler,
+        String summary,
+        RequestSpec input,
+        ResponseSpec output) {
+    public static final String GET = "GET";
+    public static final String POST = "POST";
+    public static final String PUT = "PUT";
+    public static final String DELETE = "DELETE";
+
+    public static final String JSON = "application/json";
+
+    /**
+     * Describes a route's request.
+     *
+     * @param body the record to which the body is deserialized
+     * @param usesIdempotencyKey whether the request is a write that an {@code Idempotency-Key} makes safe to retry
+     */
+    public record RequestSpec(@Nullable Class<?> body, List<QueryParam> queries, boolean usesIdempotencyKey) {}
+
+    /** A query parameter. All query parameters are documented as optional. */
+    public record QueryParam(String name, Class<?> type, String description) {}
+
+    /**
+     * Describes a route's response.
+     *
+     * @param status the status on success
+     * @param mediaType the media type, or null if there is no body
+     * @param bodyType the record from which a JSON body is serialized
+     * @param itemType the item record if the body is a {@link Page}
+     * @param errorStatuses error statuses in addition to those derived from the route's other properties
+     */
+    public record ResponseSpec(
+            int status,
+            @Nullable String mediaType,
+            @Nullable Class<?> bodyType,
+            @Nullable Class<?> itemType,
+            Set<Integer> errorStatuses) {}
+
+    /** Creates a route without a summary. A test fails unless one is added. */
+    public static ApiRoute of(
+            String method, String path, Set<AccessRequirement> allowed, Consumer<RestExchange> handler) {
+        return new ApiRoute(
+                method,
+                path,
+                allowed,
+                handler,
+                "",
+                new RequestSpec(null, List.of(), !method.equals(GET)),
+                new ResponseSpec(204, null, null, null, Set.of()));
+    }
+
+    public String name() {
+        return method + " " + path;
+    }
+
+    public ApiRoute withSummary(String newSummary) {
+        return new ApiRoute(method, path, allowed, handler, newSummary, input, output);
+    }
+
+    public ApiRoute accepts(Class<?> body) {
+        return with(new RequestSpec(body, input.queries, input.usesIdempotencyKey));
+    }
+
+    public ApiRoute query(String name, Class<?> type, String description) {
+        Stream<QueryParam> queries =
+                Stream.concat(input.queries.stream(), Stream.of(new QueryParam(name, type, description)));
+        return with(new RequestSpec(input.body, queries.toList(), input.usesIdempotencyKey));
+    }
+
+    /** Marks a write that needs no {@code Idempotency-Key}: its body has a request ID, or repeating it is harmless. */
+    public ApiRoute withoutIdempotencyKey() {
+        return with(new RequestSpec(input.body, input.queries, false));
+    }
+
+    public ApiRoute returns(Class<?> bodyType) {
+        return returns(200, bodyType);
+    }
+
+    public ApiRoute returns(int status, Class<?> bodyType) {
+        return with(new ResponseSpec(status, JSON, bodyType, null, output.errorStatuses));
+    }
+
+    /** Declares that the response is a paginated list. */
+    public ApiRoute returnsPage(Class<?> itemType) {
+        return returnsPage(itemType, 1_000);
+    }
+
+    /** @param maxLimit the maximum page size */
+    public ApiRoute returnsPage(Class<?> itemType, int maxLimit) {
+        return with(new ResponseSpec(200, JSON, null, itemType, output.errorStatuses))
+                .query("limit", int.class, "Maximum number of items to return, from 1 to " + maxLimit + ".")
+                .query("after", String.class, "Pagination cursor: the 'next' value of the previous page.");
+    }
+
+    /** Declares a non-JSON response. */
+    public ApiRoute produces(String mediaType) {
+        return with(new ResponseSpec(200, mediaType, null, null, output.errorStatuses));
+    }
+
+    /** Declares error statuses in addition to those derived from the route's inputs and allowed callers. */
+    public ApiRoute failsWith(Integer... statuses) {
+        return with(
+                new ResponseSpec(output.status, output.mediaType, output.bodyType, output.itemType, Set.of(statuses)));
+    }
+
+    private ApiRoute with(RequestSpec newInput) {
+        return new ApiRoute(method, path, allowed, handler, summary, newInput, output);
+    }
+
+    private ApiRoute with(ResponseSpec newOutput) {
+        return new ApiRoute(method, path, allowed, handler, summary, input, newOutput);
+    }
+}

@@ -1,0 +1,98 @@
+package io.wgfabric.manager.rest.watch;
+
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A bounded set of connections with fair eviction by owner. When the set is full, the owner with the most connections
+ * loses its oldest, so no owner can starve the others. Thread-safe.
+ */
+public final class FairConnectionLimiter<T> {
+    private final int limit;
+    private final int perOwnerLimit;
+    private final boolean alwaysEvict;
+    private final Map<String, Set<T>> byOwner = new LinkedHashMap<>();
+    private int size;
+
+    /**
+     * Creates an empty limiter.
+     *
+     * @param limit the maximum number of connections in total
+     * @param perOwnerLimit the maximum number of connections per owner
+     * @param alwaysEvict whether to evict the oldest connection even if every owner has only one. If false, the new
+     *     connection is rejected in that case
+     */
+    public FairConnectionLimiter(int limit, int perOwnerLimit, boolean alwaysEvict) {
+        this.limit = limit;
+        this.perOwnerLimit = perOwnerLimit;
+        this.alwaysEvict = alwaysEvict;
+    }
+
+    /**
+     * Adds a connection, evicting one if a limit is exceeded.
+     *
+     * @return the evicted connection, which may be the new one and is already removed, or null if there was room
+     */
+    public synchronized @Nullable T add(String owner, T connection) {
+        Set<T> owned = byOwner.computeIfAbsent(owner, key -> new LinkedHashSet<>());
+        owned.add(connection);
+        size++;
+        if (owned.size() > perOwnerLimit) {
+            return evictOldest(owner, owned);
+        }
+        if (size <= limit) {
+            return null;
+        }
+        Map.Entry<String, Set<T>> largest = largestOwner();
+        if (alwaysEvict || largest.getValue().size() > 1) {
+            return evictOldest(largest.getKey(), largest.getValue());
+        }
+        remove(owner, connection);
+        return connection;
+    }
+
+    /** Returns the owner with the most connections. Ties go to the owner that was added first. */
+    private Map.Entry<String, Set<T>> largestOwner() {
+        return byOwner.entrySet().stream()
+                .max(Comparator.comparingInt(entry -> entry.getValue().size()))
+                .orElseThrow();
+    }
+
+    private T evictOldest(String owner, Set<T> owned) {
+        T oldest = owned.iterator().next();
+        remove(owner, oldest);
+        return oldest;
+    }
+
+    /** Returns whether a new connection of this owner would be accepted. */
+    public synchronized boolean hasRoom(String owner) {
+        return size < limit
+                || alwaysEvict
+                || byOwner.containsKey(owner)
+                || largestOwner().getValue().size() > 1;
+    }
+
+    public synchronized List<T> ownedBy(String owner) {
+        return List.copyOf(byOwner.getOrDefault(owner, Set.of()));
+    }
+
+    /** Removes a connection if it is present. */
+    public synchronized void remove(String owner, T connection) {
+        Set<T> owned = byOwner.get(owner);
+        if (owned != null && owned.remove(connection)) {
+            size--;
+            if (owned.isEmpty()) {
+                byOwner.remove(owner);
+            }
+        }
+    }
+
+    public synchronized int size() {
+        return size;
+    }
+}

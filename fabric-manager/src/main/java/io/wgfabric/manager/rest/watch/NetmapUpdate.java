@@ -1,0 +1,123 @@
+package io.wgfabric.manager.rest.watch;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.PublishedNetmap;
+import io.wgfabric.core.netmap.SignedNetmap;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The latest netmap, encoded as watch stream messages that all streams share. Thread-safe. */
+public final class NetmapUpdate {
+    /**
+     * Identifies the netmap that a watching node has.
+     *
+     * @param version the latest state version ever sent to the node
+     * @param signer the thumbprint of the key that signed the netmap of that version, or null if the node needs a full
+     *     netmap
+     */
+    public record WatchPosition(
+            StateVersion version, @Nullable String signer) {
+        public static final WatchPosition NONE = new WatchPosition(StateVersion.NONE, null);
+    }
+
+    /**
+     * One or more consecutive JSON lines of a watch stream.
+     *
+     * @param bytes the lines, including terminators; must not be modified
+     * @param position the stream's position after they have been sent
+     */
+    @SuppressWarnings("ArrayRecordComponent")
+    record EncodedUpdate(byte[] bytes, WatchPosition position) {}
+
+    /** All deltas after a revision, concatenated for a single write. */
+    @SuppressWarnings("ArrayRecordComponent")
+    private record JoinedDeltas(Revision previous, byte[] bytes) {}
+
+    /** A watch message with a base netmap and its subsequent deltas. */
+    private record FullNetmapMessage(String netmap, List<String> deltas) {}
+
+    private final PublishedNetmap published;
+    private volatile @Nullable EncodedUpdate full;
+
+    /** Caches the most recently joined deltas, because most streams have missed the same ones. */
+    private volatile @Nullable JoinedDeltas joined;
+
+    public NetmapUpdate(PublishedNetmap published) {
+        this.published = published;
+    }
+
+    public PublishedNetmap published() {
+        return published;
+    }
+
+    /** Returns whether both updates are for all nodes, or both are for the same spoke. */
+    boolean hasSameReceiver(NetmapUpdate other) {
+        return Objects.equals(receiver(), other.receiver());
+    }
+
+    private @Nullable NodeId receiver() {
+        Netmap.SpokeConfig spoke = published.netmap().spoke();
+        return spoke == null ? null : spoke.receiver();
+    }
+
+    /**
+     * Returns the deltas from the given position to this netmap if available, otherwise the full netmap. Returns null
+     * if the node is up to date or ahead of this manager.
+     */
+    @Nullable EncodedUpdate encodeAfter(WatchPosition position) {
+        StateVersion latest = published.stateVersion();
+        boolean sameSigner = published.signer().id().equals(position.signer());
+        if (latest.isBefore(position.version()) || (sameSigner && latest.equals(position.version()))) {
+            return null;
+        }
+        List<PublishedNetmap.PublishedDelta> missed =
+                sameSigner ? published.deltasSince(position.version()) : List.of();
+        return missed.isEmpty()
+                ? encodeFull()
+                : new EncodedUpdate(join(missed), new WatchPosition(latest, position.signer()));
+    }
+
+    private byte[] join(List<PublishedNetmap.PublishedDelta> missed) {
+        PublishedNetmap.PublishedDelta first = missed.get(0);
+        if (missed.size() == 1) {
+            return first.line();
+        }
+        JoinedDeltas cached = joined;
+        if (cached == null || !cached.previous().equals(first.previous())) {
+            ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+            missed.forEach(delta -> buffer.writeBytes(delta.line()));
+            cached = new JoinedDeltas(first.previous(), buffer.toByteArray());
+            joined = cached;
+        }
+        return cached.bytes();
+    }
+
+    /** Returns the full netmap, encoding it on first use. */
+    private EncodedUpdate encodeFull() {
+        EncodedUpdate line = full;
+        if (line == null) {
+            synchronized (this) {
+                line = full;
+                if (line == null) {
+                    SignedNetmap signed = published.signed();
+                    String text =
+                            Json.mapper().writeValueAsString(new FullNetmapMessage(signed.base(), signed.deltas()))
+                                    + "\n";
+                    line = new EncodedUpdate(
+                            text.getBytes(StandardCharsets.UTF_8),
+                            new WatchPosition(
+                                    published.stateVersion(), published.signer().id()));
+                    full = line;
+                }
+            }
+        }
+        return line;
+    }
+}

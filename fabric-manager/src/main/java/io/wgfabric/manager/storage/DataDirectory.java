@@ -1,0 +1,420 @@
+package io.wgfabric.manager.storage;
+
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.system.AtomicFiles;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.jgroups.OfflineLog;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+
+/**
+ * A manager's data directory, which holds all state that must survive a restart. Only one process can use it at a time.
+ * {@code settings.json} is written last during initialization, so the directory holds a manager only if that file
+ * exists.
+ */
+public final class DataDirectory implements AutoCloseable {
+    private static final String SETTINGS = "settings.json";
+    private static final String SEALING_KEY = "sealing.key";
+    private static final String OPERATOR = "operator.json";
+    private static final String MANAGERS = "managers.json";
+    private static final String EPOCH = "epoch.json";
+    private static final String LOCK = "lock";
+    private static final String RAFT = "raft";
+    private static final String NODE = "node";
+
+    /** The file in the node directory that exists while a join request is unanswered. */
+    private static final String JOINING = "joining.json";
+
+    private static final Logger LOGGER = System.getLogger(DataDirectory.class.getName());
+
+    private final Path root;
+    private final boolean created;
+    private final FileChannel lock;
+
+    /** The key file created during initialization, which is deleted if initialization fails. */
+    private @Nullable Path createdKeyFile;
+
+    private DataDirectory(Path root, boolean created, FileChannel lock) {
+        this.root = root;
+        this.created = created;
+        this.lock = lock;
+    }
+
+    /**
+     * Manager addresses, each as {@code HOST:PORT}.
+     *
+     * @param replication the replication addresses of the other managers
+     * @param api the API addresses, including this manager's
+     */
+    public record ManagerAddresses(List<String> replication, List<String> api) {
+        public static final ManagerAddresses NONE = new ManagerAddresses(List.of(), List.of());
+
+        /** The maximum length of each list, enough to combine every manager's host with every manager's port. */
+        private static final int MAX_ADDRESSES = Limits.MAX_MANAGERS * Limits.MAX_MANAGERS;
+
+        /** Returns the addresses of the given manager nodes. */
+        public static ManagerAddresses of(Collection<Node> managers, NodeId self) {
+            return new ManagerAddresses(
+                    managers.stream()
+                            .filter(node -> !node.id().equals(self))
+                            .flatMap(node -> Stream.ofNullable(node.services()))
+                            .map(ManagerServices::replication)
+                            .toList(),
+                    managers.stream()
+                            .flatMap(node -> Stream.ofNullable(node.services()))
+                            .map(ManagerServices::api)
+                            .toList());
+        }
+
+        /** Returns these addresses followed by the given ones, without duplicates. */
+        public ManagerAddresses merge(ManagerAddresses others) {
+            return new ManagerAddresses(union(replication, others.replication), union(api, others.api));
+        }
+
+        private static List<String> union(List<String> first, List<String> second) {
+            return Stream.concat(first.stream(), second.stream())
+                    .distinct()
+                    .limit(MAX_ADDRESSES)
+                    .toList();
+        }
+
+        /**
+         * Adds managers whose API addresses an operator specified. Their replication ports cannot be queried while no
+         * manager is serving, so every replication port known in the cluster is tried.
+         *
+         * @param ownReplicationPort this manager's replication port
+         */
+        public ManagerAddresses withHints(List<HostPort> hints, int ownReplicationPort) {
+            List<Integer> ports = Stream.concat(
+                            Stream.of(ownReplicationPort),
+                            replication.stream()
+                                    .map(address -> HostPort.parse(address, ownReplicationPort)
+                                            .port()))
+                    .distinct()
+                    .toList();
+            return new ManagerAddresses(
+                            hints.stream()
+                                    .flatMap(address -> ports.stream().map(port -> new HostPort(address.host(), port)))
+                                    .map(HostPort::toString)
+                                    .toList(),
+                            hints.stream().map(HostPort::toString).toList())
+                    .merge(this);
+        }
+    }
+
+    /**
+     * The cluster epoch that a manager belongs to, as persisted in its data directory.
+     *
+     * @param begun whether the manager has ever had a log. If so, a missing log means that acknowledged entries were
+     *     lost
+     * @param recovering the unfinished recovery to this epoch, or null if there is none
+     */
+    public record EpochState(
+            long number, boolean begun, @Nullable PendingRecovery recovering) {
+        public EpochState withLog() {
+            return new EpochState(number, true, recovering);
+        }
+    }
+
+    /** The user and reason of an unfinished recovery. A retry reuses both, so that it submits the same command. */
+    public record PendingRecovery(String who, String reason) {}
+
+    /** Returns the path of the operator file, which exists in the first manager's data directory. */
+    public static Path operatorFile(Path root) {
+        return root.resolve(OPERATOR);
+    }
+
+    /** Returns the directory that holds the manager's node identity. */
+    public static Path nodeDirectory(Path root) {
+        return root.resolve(NODE);
+    }
+
+    /** Returns the API addresses stored in a data directory, with the manager's own address first. */
+    public static List<String> apiAddresses(Path root) throws IOException {
+        if (!Files.exists(root.resolve(SETTINGS))) {
+            return List.of();
+        }
+        ServerSettings settings = read(root, SETTINGS, ServerSettings.class);
+        Set<String> addresses = new LinkedHashSet<>();
+        addresses.add(settings.apiAddress().toString());
+        if (Files.exists(root.resolve(MANAGERS))) {
+            addresses.addAll(read(root, MANAGERS, ManagerAddresses.class).api());
+        }
+        return List.copyOf(addresses);
+    }
+
+    /**
+     * Locks a directory for a new manager, creating it if necessary.
+     *
+     * @throws IOException if it already contains a manager, is in use, or is not writable
+     */
+    public static DataDirectory create(Path root) throws IOException {
+        boolean created = !Files.exists(root);
+        AtomicFiles.createDirectory(root);
+        DataDirectory directory = new DataDirectory(root, created, lock(root));
+        try {
+            directory.requireNoManager();
+        } catch (IOException | RuntimeException e) {
+            directory.close();
+            throw e;
+        }
+        return directory;
+    }
+
+    private void requireNoManager() throws IOException {
+        if (Files.exists(root.resolve(SETTINGS))) {
+            throw new IOException(root + " already contains a manager; start it with 'fabric server run --data " + root
+                    + "', or use a different --data");
+        }
+        boolean logExists = Files.exists(root.resolve(RAFT));
+        // These files exist only if the manager joined a cluster or served; an interrupted init does not leave them.
+        boolean admitted = Files.exists(root.resolve(MANAGERS))
+                || Files.exists(root.resolve(NODE).resolve(JOINING))
+                || (nodeStore().hasJoined() && !logExists);
+        if (admitted && logExists) {
+            throw new IOException(root.resolve(SETTINGS) + " is missing, but " + root
+                    + " contains other manager data; restore the file from a backup, or use a different --data");
+        }
+        boolean hasLeftovers = logExists || Files.exists(root.resolve(NODE)) || Files.exists(root.resolve(SEALING_KEY));
+        if (!admitted && hasLeftovers) {
+            LOGGER.log(Level.INFO, "Removing files left in {0} by an interrupted init or restore", root);
+            erase();
+        }
+    }
+
+    /** Locks the data directory of an existing manager. */
+    public static DataDirectory open(Path root) throws IOException {
+        requireManager(root);
+        return new DataDirectory(root, false, lock(root));
+    }
+
+    private static void requireManager(Path root) throws IOException {
+        if (!Files.exists(root.resolve(SETTINGS))) {
+            throw new IOException("no manager data found in " + root
+                    + "; run 'fabric server init' or 'fabric server join' first, or specify the directory with --data");
+        }
+    }
+
+    private static FileChannel lock(Path root) throws IOException {
+        FileChannel channel;
+        try {
+            channel = FileChannel.open(
+                    root.resolve(LOCK),
+                    Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        } catch (AccessDeniedException e) {
+            throw new IOException(
+                    "cannot write " + root + ": permission denied; run as its owner or use a different --data", e);
+        } catch (IOException e) {
+            throw new IOException("cannot write " + root + ": " + e.getMessage() + "; use a different --data", e);
+        }
+        FileLock fileLock = null;
+        try {
+            fileLock = channel.tryLock();
+        } catch (OverlappingFileLockException e) {
+            // This process already holds the lock; treat it like a lock held by another process.
+            fileLock = null;
+        } finally {
+            if (fileLock == null) {
+                channel.close();
+            }
+        }
+        if (fileLock == null) {
+            throw new IOException(root + " is in use by a running manager; stop it first");
+        }
+        return channel;
+    }
+
+    /** Returns the Raft log directory, creating it if necessary. */
+    public Path raftDirectory() throws IOException {
+        Path directory = root.resolve(RAFT);
+        AtomicFiles.createDirectory(directory);
+        return directory;
+    }
+
+    public boolean hasLog() {
+        return OfflineLog.exists(root.resolve(RAFT));
+    }
+
+    /** Returns the persisted epoch, or epoch 1 without a log if none has been persisted. */
+    public EpochState epoch() throws IOException {
+        return Files.exists(root.resolve(EPOCH)) ? read(EPOCH, EpochState.class) : new EpochState(1, false, null);
+    }
+
+    public void saveEpoch(EpochState epoch) throws IOException {
+        write(EPOCH, epoch);
+    }
+
+    public Path root() {
+        return root;
+    }
+
+    public NodeStore nodeStore() {
+        return new NodeStore(root.resolve(NODE));
+    }
+
+    /** Returns the manager's local API address, or empty if the directory contains no manager. */
+    public static Optional<HostPort> localAddress(Path root) throws IOException {
+        return Files.exists(root.resolve(SETTINGS)) ? Optional.of(settings(root).localAddress()) : Optional.empty();
+    }
+
+    /** Reads the manager's settings without locking the directory. */
+    public static ServerSettings settings(Path root) throws IOException {
+        requireManager(root);
+        return read(root, SETTINGS, ServerSettings.class);
+    }
+
+    public ServerSettings settings() throws IOException {
+        return read(SETTINGS, ServerSettings.class);
+    }
+
+    public void saveSettings(ServerSettings settings) throws IOException {
+        write(SETTINGS, settings);
+    }
+
+    /** Records a newly created key file, which may be outside this directory, for cleanup on failure. */
+    public void markKeyFileCreated(Path file) {
+        createdKeyFile = file;
+    }
+
+    /** Returns the path of the sealing key file: the configured path, or the default in this directory. */
+    public Path sealingKey(ServerSettings settings) {
+        return sealingKey(root, settings);
+    }
+
+    public static Path sealingKey(Path root, ServerSettings settings) {
+        return settings.sealingKey() == null ? root.resolve(SEALING_KEY) : Path.of(settings.sealingKey());
+    }
+
+    /** Writes the active CA to the directory's operator file, so that new copies of the file are current. */
+    public void updateOperatorCa(X509Certificate activeCa) throws IOException {
+        Path file = operatorFile(root);
+        if (!Files.exists(file)) {
+            return;
+        }
+        OperatorFile operator = OperatorFile.read(file);
+        if (!Certificates.decode(operator.authority()).equals(activeCa)) {
+            saveOperator(operator.withCa(Certificates.encode(activeCa)));
+        }
+    }
+
+    public void saveOperator(OperatorFile operator) throws IOException {
+        write(OPERATOR, operator);
+    }
+
+    /** Returns the last known manager addresses. */
+    public ManagerAddresses managers() throws IOException {
+        return managers(root);
+    }
+
+    public static ManagerAddresses managers(Path root) throws IOException {
+        return Files.exists(root.resolve(MANAGERS))
+                ? read(root, MANAGERS, ManagerAddresses.class)
+                : ManagerAddresses.NONE;
+    }
+
+    public void saveManagers(ManagerAddresses managers) throws IOException {
+        write(MANAGERS, managers);
+    }
+
+    private void write(String name, Object value) throws IOException {
+        AtomicFiles.write(root.resolve(name), Json.mapper().writeValueAsBytes(value));
+    }
+
+    private <T> T read(String name, Class<T> type) throws IOException {
+        return read(root, name, type);
+    }
+
+    private static <T> T read(Path root, String name, Class<T> type) throws IOException {
+        try {
+            return Json.mapper().readValue(Files.readAllBytes(root.resolve(name)), type);
+        } catch (JacksonException e) {
+            throw new IOException(root.resolve(name) + " is corrupt; restore it from a backup", e);
+        } catch (AccessDeniedException e) {
+            throw new IOException("cannot read " + root.resolve(name) + ": permission denied; run as its owner", e);
+        }
+    }
+
+    /**
+     * Returns this manager's stored netmap, which is at least as recent as its join.
+     *
+     * @throws io.wgfabric.core.crypto.CryptoException if verification fails
+     */
+    public Netmap loadNetmap(InstantSource clock) throws IOException {
+        NodeStore node = nodeStore();
+        SignedNetmap stored = node.netmap().orElseThrow(() -> new IOException("no netmap found in " + root));
+        return new NetmapVerifier(node.identity().cluster(), node::trustedCas, clock)
+                .restore(stored)
+                .verified()
+                .netmap();
+    }
+
+    /** Undoes {@link #create} and deletes everything written since. */
+    public void discard() throws IOException {
+        erase();
+        Files.deleteIfExists(root.resolve(LOCK));
+        if (created) {
+            deleteTree(root);
+        }
+    }
+
+    /**
+     * Deletes all manager files except the lock. The log is deleted last, because it marks the remaining files as
+     * leftovers of an unfinished init.
+     */
+    private void erase() throws IOException {
+        for (String name : List.of(SETTINGS, OPERATOR, MANAGERS, EPOCH)) {
+            Files.deleteIfExists(root.resolve(name));
+        }
+        SealingKeyFile.erase(root.resolve(SEALING_KEY));
+        if (createdKeyFile != null) {
+            SealingKeyFile.erase(createdKeyFile);
+        }
+        nodeStore().erase();
+        deleteTree(root.resolve(RAFT));
+    }
+
+    private static void deleteTree(Path directory) throws IOException {
+        if (!Files.exists(directory)) {
+            return;
+        }
+        try (Stream<Path> tree = Files.walk(directory)) {
+            for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
+                Files.deleteIfExists(path);
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        lock.close();
+    }
+}

@@ -1,0 +1,118 @@
+package io.wgfabric.manager.storage;
+
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.net.Address;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.DatagramSocket;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * A host and port, parsed from {@code HOST}, {@code HOST:PORT}, {@code ADDRESS} or {@code [ADDRESS]:PORT}.
+ *
+ * @param host a host name or IP address, without brackets
+ */
+public record HostPort(String host, int port) {
+
+    /**
+     * Parses a host with an optional port.
+     *
+     * @throws IllegalArgumentException if the text is malformed
+     */
+    public static HostPort parse(String text, int defaultPort) {
+        int colon = text.lastIndexOf(':');
+        boolean bareV6 = colon >= 0 && text.indexOf(':') != colon && !text.startsWith("[");
+        boolean hasPort = colon >= 0 && !bareV6 && !text.endsWith("]");
+        String host = hasPort ? text.substring(0, colon) : text;
+        if (host.startsWith("[") && host.endsWith("]")) {
+            host = host.substring(1, host.length() - 1);
+        }
+        try {
+            int port = hasPort ? Integer.parseInt(text.substring(colon + 1)) : defaultPort;
+            if (!host.isEmpty() && host.length() <= 253 && port > 0 && port <= 65_535) {
+                return new HostPort(host, port);
+            }
+        } catch (NumberFormatException e) {
+            throw new IllegalArgumentException("invalid address '" + text + "': expected HOST or HOST:PORT", e);
+        }
+        throw new IllegalArgumentException("invalid address '" + text + "': expected HOST or HOST:PORT");
+    }
+
+    /** Resolves the host, blocking on DNS. */
+    public InetSocketAddress resolve() {
+        return new InetSocketAddress(host, port);
+    }
+
+    /** Resolves a host to its IP addresses. */
+    public static List<Address> resolveAll(String host) throws IOException {
+        try {
+            return Arrays.stream(InetAddress.getAllByName(host))
+                    .map(HostPort::withoutScope)
+                    .distinct()
+                    .limit(Limits.MAX_ENDPOINTS)
+                    .toList();
+        } catch (UnknownHostException e) {
+            throw new IOException("cannot resolve host '" + host + "'; pass an IP address to --advertise", e);
+        }
+    }
+
+    private static Address withoutScope(InetAddress address) {
+        return Address.of(address.getAddress());
+    }
+
+    /**
+     * Returns the local address that other hosts are most likely to reach. That is the source address of the default
+     * route, or else the first address of an interface that is up, or else loopback.
+     */
+    public static String detectLocalAddress() {
+        try (DatagramSocket socket = new DatagramSocket()) {
+            // Connecting a UDP socket sends nothing; it only performs a route lookup. The address is in TEST-NET-1 (RFC
+            // 5737).
+            socket.connect(InetAddress.getByAddress(new byte[] {(byte) 192, 0, 2, 1}), 9);
+            InetAddress routed = socket.getLocalAddress();
+            if (!routed.isAnyLocalAddress() && !routed.isLoopbackAddress()) {
+                return routed.getHostAddress();
+            }
+        } catch (IOException | UncheckedIOException e) {
+            // No default route: fall back to the interface addresses.
+            return firstInterfaceAddress();
+        }
+        return firstInterfaceAddress();
+    }
+
+    private static String firstInterfaceAddress() {
+        try {
+            return NetworkInterface.networkInterfaces()
+                    .filter(HostPort::isUp)
+                    .flatMap(networkInterface -> Collections.list(networkInterface.getInetAddresses()).stream())
+                    .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())
+                    .sorted((a, b) -> Boolean.compare(a instanceof Inet6Address, b instanceof Inet6Address))
+                    .map(InetAddress::getHostAddress)
+                    .findFirst()
+                    .orElse("127.0.0.1");
+        } catch (SocketException e) {
+            return "127.0.0.1";
+        }
+    }
+
+    private static boolean isUp(NetworkInterface networkInterface) {
+        try {
+            return networkInterface.isUp() && !networkInterface.isPointToPoint() && !networkInterface.isLoopback();
+        } catch (SocketException e) {
+            return false;
+        }
+    }
+
+    @Override
+    public String toString() {
+        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+    }
+}

@@ -1,0 +1,19 @@
+package io.wgfabric.manager.storage;
+
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Supplies the passphrase of the sealing key file. */
+public interface PassphraseProvider {
+    /** A provider that has no passphrase. */
+    PassphraseProvider NONE = required -> null;
+
+    /**
+     * Reads the passphrase.
+     *
+     * @param required whether the file is encrypted, so that prompting the user is appropriate
+     * @return the passphrase, which the caller must wipe, or null if there is none
+     * @throws IOException if the passphrase cannot be read
+     */
+    byte @Nullable [] read(boolean required) throws IOException;
+}

@@ -1,0 +1,121 @@
+package io.wgfabric.manager.storage;
+
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of a manager, persisted as {@code settings.json} in its data directory.
+ *
+ * @param name the node name
+ * @param advertise the host name or address at which other nodes reach this manager
+ * @param advertisedPort the API port as seen by other nodes
+ * @param bind the listen address
+ * @param port the TCP port of the REST API
+ * @param replicationPort the TCP port for replication between managers
+ * @param wireguardPort the UDP port of the main WireGuard interface
+ * @param sparePort the UDP port of the spare WireGuard interface
+ * @param stunPort the UDP port of the STUN server, or 0 to disable it
+ * @param interfaceName the name of the main interface
+ * @param tunnel whether this manager joins the mesh, which requires permission to create interfaces
+ * @param sealingKey the path of the sealing key file, or null for {@code sealing.key} in the data directory
+ */
+public record ServerSettings(
+        String name,
+        String advertise,
+        int advertisedPort,
+        String bind,
+        int port,
+        int replicationPort,
+        int wireguardPort,
+        int sparePort,
+        int stunPort,
+        String interfaceName,
+        boolean tunnel,
+        @Nullable String sealingKey) {
+    public static final int DEFAULT_PORT = 7443;
+    public static final int DEFAULT_REPLICATION_PORT = 7800;
+    public static final int DEFAULT_WIREGUARD_PORT = 51820;
+    public static final String DEFAULT_BIND = "0.0.0.0";
+    public static final String DEFAULT_INTERFACE = "wgf0";
+
+    public ServerSettings {
+        checkPort(advertisedPort);
+        checkPort(port);
+        checkPort(replicationPort);
+        checkPort(wireguardPort);
+        checkPort(sparePort);
+        if (stunPort != 0) {
+            checkPort(stunPort);
+        }
+        if (port == replicationPort) {
+            throw new IllegalArgumentException("the API port and the replication port must differ");
+        }
+        if (wireguardPort == sparePort) {
+            throw new IllegalArgumentException("the main and spare WireGuard ports must differ");
+        }
+        if (stunPort == wireguardPort || stunPort == sparePort) {
+            throw new IllegalArgumentException("the STUN port must differ from the WireGuard ports");
+        }
+    }
+
+    /** Creates settings that keep the sealing key in the data directory. */
+    public ServerSettings(
+            String name,
+            String advertise,
+            int advertisedPort,
+            String bind,
+            int port,
+            int replicationPort,
+            int wireguardPort,
+            int sparePort,
+            int stunPort,
+            String interfaceName,
+            boolean tunnel) {
+        this(
+                name,
+                advertise,
+                advertisedPort,
+                bind,
+                port,
+                replicationPort,
+                wireguardPort,
+                sparePort,
+                stunPort,
+                interfaceName,
+                tunnel,
+                null);
+    }
+
+    /** Returns a copy with the given sealing key file. */
+    public ServerSettings withSealingKey(Path file) {
+        return new ServerSettings(
+                name,
+                advertise,
+                advertisedPort,
+                bind,
+                port,
+                replicationPort,
+                wireguardPort,
+                sparePort,
+                stunPort,
+                interfaceName,
+                tunnel,
+                file.toAbsolutePath().normalize().toString());
+    }
+
+    /** Returns the advertised address of the REST API. */
+    public HostPort apiAddress() {
+        return new HostPort(advertise, advertisedPort);
+    }
+
+    /** Returns the address at which local clients reach the REST API, regardless of the advertised address. */
+    public HostPort localAddress() {
+        return new HostPort(bind.equals(DEFAULT_BIND) || bind.equals("::") ? "127.0.0.1" : bind, port);
+    }
+
+    private static void checkPort(int port) {
+        if (port < 1 || port > 65_535) {
+            throw new IllegalArgumentException("port must be between 1 and 65535, got " + port);
+        }
+    }
+}

@@ -1,0 +1,215 @@
+package io.wgfabric.cli;
+
+import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.cli.PeerCommand.LocalNodeOptions;
+import io.wgfabric.cli.logging.ConsoleLogging;
+import io.wgfabric.cli.support.FastArgParser;
+import io.wgfabric.cli.support.HostName;
+import io.wgfabric.cli.support.ManagerAddressOption;
+import io.wgfabric.core.wire.JoinResponse;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.logging.Level;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * Base class of the commands that run an agent: {@code fabric peer join} and {@code fabric peer run}. Picocli would
+ * noticeably delay tunnel startup, so {@link FastArgParser} parses simple command lines, and picocli handles only help,
+ * usage errors and rare options.
+ */
+abstract class AgentCommand implements Callable<Integer> {
+    @Mixin
+    LocalNodeOptions nodeOptions = new LocalNodeOptions();
+
+    @Mixin
+    LogOptions logOptions = new LogOptions();
+
+    @Mixin
+    AgentOptions agentOptions = new AgentOptions();
+
+    @Mixin
+    ManagerAddressOption managerOption = new ManagerAddressOption();
+
+    /**
+     * Reads this command's options from the parser, with the same result as picocli.
+     *
+     * @throws IllegalArgumentException if an option is missing or malformed
+     */
+    void readOptions(FastArgParser parser) {
+        nodeOptions.readOptions(parser);
+        logOptions.readOptions(parser);
+        agentOptions.readOptions(parser);
+        managerOption.readOptions(parser);
+    }
+
+    /**
+     * Parses a command without picocli. Returns empty if the command line needs picocli.
+     *
+     * @param args the arguments after {@code fabric peer}; not empty
+     */
+    static Optional<AgentCommand> tryParse(List<String> args, Map<String, String> environment) {
+        AgentCommand command = switch (args.get(0)) {
+            case "join" -> new JoinCommand();
+            case "run" -> new RunCommand();
+            default -> null;
+        };
+        if (command == null) {
+            return Optional.empty();
+        }
+        try {
+            FastArgParser parser = new FastArgParser(args.subList(1, args.size()), environment);
+            command.readOptions(parser);
+            return parser.isFullyConsumed() ? Optional.of(command) : Optional.empty();
+        } catch (IllegalArgumentException e) {
+            // Fall back to picocli, which either parses the arguments or reports the error.
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Runs this command as the process's only task and returns its exit status.
+     *
+     * @param commandName the command name to use in error messages
+     */
+    int run(String commandName) {
+        ConsoleLogging.configure(Level.INFO, false);
+        try {
+            return call();
+        } catch (Exception e) {
+            return FabricCommand.reportFailure(e, nodeOptions.err(), commandName, false);
+        }
+    }
+
+    @Command(
+            name = "join",
+            description = "Join a cluster as a peer, bring up the tunnel and run the agent.",
+            footerHeading = "%nExamples:%n",
+            footer = {
+                "  fabric peer join --token TOKEN",
+                "  fabric peer join --token TOKEN --name web-1 --interface wg7",
+            })
+    static final class JoinCommand extends AgentCommand {
+        @Option(
+                names = "--token",
+                required = true,
+                paramLabel = "TOKEN",
+                defaultValue = "${env:FABRIC_TOKEN}",
+                description = "Join token from 'fabric token create --role peer'. Set FABRIC_TOKEN"
+                        + " instead to keep the token out of the process list.")
+        private String token = "";
+
+        @Option(names = "--name", paramLabel = "NAME", description = "Node name, e.g. web-1. Default: the hostname.")
+        private @Nullable String name;
+
+        @Option(
+                names = "--interface",
+                paramLabel = "NAME",
+                description = "WireGuard interface name. Default: ${DEFAULT-VALUE}.")
+        private String interfaceName = "wgf0";
+
+        @Option(
+                names = "--advertise",
+                paramLabel = "HOST",
+                description = "Hostname or IP address at which other nodes can reach"
+                        + " this node. Default: this host's addresses.")
+        private @Nullable String advertise;
+
+        @Option(
+                names = "--wireguard-port",
+                paramLabel = "PORT",
+                description = "UDP port for WireGuard. Default: ${DEFAULT-VALUE}.")
+        private int wireguardPort = 51_820;
+
+        @Option(
+                names = "--spare-port",
+                paramLabel = "PORT",
+                description = "UDP port for WireGuard during key rotation. Default: --wireguard-port + 1.")
+        private @Nullable Integer sparePort;
+
+        @Mixin
+        private ThenExitOption exitOption = new ThenExitOption();
+
+        @Override
+        void readOptions(FastArgParser parser) {
+            super.readOptions(parser);
+            token = parser.consume("--token", "FABRIC_TOKEN").orElseThrow(IllegalArgumentException::new);
+            name = parser.consume("--name").orElse(null);
+            interfaceName = parser.consume("--interface").orElse(interfaceName);
+            advertise = parser.consume("--advertise").orElse(null);
+            wireguardPort =
+                    parser.consume("--wireguard-port").map(Integer::valueOf).orElse(wireguardPort);
+            sparePort = parser.consume("--spare-port").map(Integer::valueOf).orElse(null);
+        }
+
+        @Override
+        public Integer call() throws IOException, InterruptedException {
+            logOptions.apply();
+            NodeStore store = nodeOptions.store();
+            int nextPort = wireguardPort == 65_535 ? wireguardPort - 1 : wireguardPort + 1;
+            JoinResponse response = JoinClient.join(
+                    store,
+                    new JoinClient.JoinOptions(
+                            token,
+                            Role.PEER,
+                            new NodeName(name == null ? HostName.toNodeName("peer") : name),
+                            interfaceName,
+                            wireguardPort,
+                            sparePort == null ? nextPort : sparePort,
+                            advertise,
+                            null,
+                            managerOption.addressStrings()),
+                    nodeOptions::progress);
+            PrintWriter out = nodeOptions.out();
+            out.print(joinMessage(response));
+            out.flush();
+            return exitOption.isEnabled()
+                    ? 0
+                    : agentOptions.runAgent(store, List.of(), response.node().ephemeral(), out);
+        }
+
+        private String joinMessage(JoinResponse response) {
+            String name = response.node().name().text();
+            return "Joined cluster " + response.cluster() + " as " + name + " with "
+                    + response.node().addresses().stream()
+                            .map(Address::toString)
+                            .collect(Collectors.joining(" and ")) + " on " + interfaceName + ".\n"
+                    + (response.node().isPending()
+                            ? "This node is pending and will connect once approved. An operator must run: fabric node approve "
+                                    + name + "\n"
+                            : "");
+        }
+    }
+
+    @Command(
+            name = "run",
+            description = "Run the agent of a peer that has already joined. The"
+                    + " tunnel comes up even if no manager is reachable.",
+            footerHeading = "%nExamples:%n",
+            footer = {
+                "  fabric peer run --data /srv/fabric",
+                "  fabric peer run --manager m9.example.net   if all known managers are gone",
+            })
+    static final class RunCommand extends AgentCommand {
+        @Override
+        public Integer call() throws IOException, InterruptedException {
+            logOptions.apply();
+            NodeStore store = nodeOptions.store();
+            NodeStore.Identity identity = store.identity();
+            nodeOptions.out().println("Starting node " + identity.name() + " on " + identity.interfaceName() + ".");
+            nodeOptions.out().flush();
+            return agentOptions.runAgent(store, managerOption.addressStrings(), false, nodeOptions.out());
+        }
+    }
+}

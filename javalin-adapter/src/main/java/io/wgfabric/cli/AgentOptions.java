@@ -1,0 +1,76 @@
+package io.wgfabric.cli;
+
+import io.wgfabric.agent.Agent;
+import io.wgfabric.agent.LeaveClient;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.cli.support.FastArgParser;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Command-line options for a peer's agent, which runs after the node has joined. */
+final class AgentOptions {
+    private static final Logger LOGGER = System.getLogger(AgentOptions.class.getName());
+
+    @Option(
+            names = "--metrics-file",
+            paramLabel = "FILE",
+            defaultValue = "${env:FABRIC_METRICS_FILE}",
+            description = "Write this node's metrics to FILE for the Prometheus node_exporter textfile collector,"
+                    + " which reads *.prom files (env FABRIC_METRICS_FILE). Default: disabled.")
+    private @Nullable Path metricsFile;
+
+    void readOptions(FastArgParser parser) {
+        metricsFile = parser.consume("--metrics-file", "FABRIC_METRICS_FILE")
+                .map(Path::of)
+                .orElse(null);
+    }
+
+    /**
+     * Runs the agent until the process is signaled to stop or the node is removed.
+     *
+     * @param leaveOnStop whether the node leaves the cluster on shutdown
+     * @param managers the managers to try first; empty to use those that the node knows
+     */
+    int runAgent(NodeStore store, List<String> managers, boolean leaveOnStop, PrintWriter out)
+            throws IOException, InterruptedException {
+        Agent agent = Agent.start(store, managers);
+        if (metricsFile != null) {
+            agent.exportMetrics(metricsFile);
+        }
+        Runnable stopCommandServer = CommandServer.start(
+                store.directory(),
+                command -> command instanceof PeerCommand.StatusCommand status && status.bindTo(store));
+        Thread shutdownHook = new Thread(
+                () -> {
+                    stopCommandServer.run();
+                    agent.close();
+                    if (leaveOnStop) {
+                        leave(store);
+                    }
+                    // A requested shutdown is not a failure, so override the JVM's signal exit status.
+                    Runtime.getRuntime().halt(0);
+                },
+                "fabric-stop");
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
+        agent.awaitRemoval()
+                .ifPresent(reason ->
+                        out.println("This node is no longer a cluster member: " + reason + ". Its interface is down."));
+        out.flush();
+        return 0;
+    }
+
+    /** Deregisters this ephemeral node. If no manager is reachable, the node is removed after its grace period. */
+    private static void leave(NodeStore store) {
+        try {
+            LeaveClient.leave(store);
+        } catch (IOException | RuntimeException e) {
+            LOGGER.log(Level.WARNING, "Failed to deregister this ephemeral node: {0}", e.getMessage());
+        }
+    }
+}

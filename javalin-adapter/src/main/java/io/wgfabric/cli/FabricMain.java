@@ -1,0 +1,152 @@
+package io.wgfabric.cli;
+
+import io.wgfabric.agent.LibraryPreloader;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.cli.CommandChannel.Frame;
+import io.wgfabric.cli.CommandChannel.FrameType;
+import io.wgfabric.cli.output.Terminal;
+import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.wire.BuildVersion;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entry point of the {@code fabric} command. A cold JVM spends far longer on option parsing, TLS and JSON than on
+ * the command itself, so commands are delegated to the node running on this host ({@link CommandServer}) and run here
+ * only if it declines. To start quickly, this class loads few classes and uses no lambdas.
+ */
+public final class FabricMain {
+    /** How long the node has to accept a command. A hung node then causes no more delay than a dead manager. */
+    private static final long READY_TIMEOUT_SECONDS = 1;
+
+    /** How long the node may be silent while it runs a command. Longer than it takes to try every manager in turn. */
+    private static final long IDLE_TIMEOUT_SECONDS = 300;
+
+    private static final int NOT_HANDLED = -1;
+
+    private FabricMain() {}
+
+    public static void main(String[] arguments) {
+        if (arguments.length == 1 && (arguments[0].equals("--version") || arguments[0].equals("-V"))) {
+            print(System.out, version() + "\n");
+        } else {
+            System.exit(run(arguments));
+        }
+    }
+
+    /** Runs a command as the process's only task and returns its exit status. */
+    public static int run(String... arguments) {
+        int status = !startsNode(arguments)
+                ? delegate(List.of(arguments))
+                : arguments[0].equals("peer") ? runAgent(arguments) : NOT_HANDLED;
+        return status == NOT_HANDLED ? FabricCommand.run(arguments) : status;
+    }
+
+    /** Runs an agent and returns its exit status, or {@link #NOT_HANDLED} if the arguments need picocli. */
+    private static int runAgent(String[] arguments) {
+        TlsContexts.restrictToP256();
+        new LibraryPreloader(arguments[1].equals("join")).start();
+        Optional<AgentCommand> command =
+                AgentCommand.tryParse(List.of(arguments).subList(1, arguments.length), System.getenv());
+        return command.isPresent() ? command.get().run("fabric peer " + arguments[1]) : NOT_HANDLED;
+    }
+
+    /** Returns whether the arguments start a manager or an agent. */
+    static boolean startsNode(String[] arguments) {
+        return arguments.length > 1 && List.of("init", "join", "run").contains(arguments[1]);
+    }
+
+    static String version() {
+        return "fabric " + BuildVersion.text();
+    }
+
+    /** Runs a command in the local node's process. Returns its exit status, or {@link #NOT_HANDLED}. */
+    private static int delegate(List<String> arguments) {
+        boolean started = false;
+        try {
+            Path socket = socketPath(arguments);
+            if (socket == null || !Files.exists(socket)) {
+                return NOT_HANDLED;
+            }
+            try (CommandChannel channel = new CommandChannel(SocketChannel.open(UnixDomainSocketAddress.of(socket)))) {
+                Terminal terminal = Terminal.current();
+                CommandChannel.Watchdog watchdog = channel.closeAfter(READY_TIMEOUT_SECONDS);
+                String capabilities = (terminal.stdoutIsTty ? "1" : "0")
+                        + (terminal.stdinIsTty ? "1" : "0")
+                        + (terminal.colorEnabled ? "1" : "0");
+                String joinedArguments = String.join(CommandChannel.SEPARATOR, arguments);
+                channel.send(
+                        FrameType.COMMAND,
+                        String.join(CommandChannel.SEPARATOR, CommandChannel.buildId(), capabilities, joinedArguments));
+                channel.expect(FrameType.READY);
+                watchdog.cancel();
+                channel.send(FrameType.PROCEED, "");
+                started = true;
+                return relayIo(channel, terminal);
+            }
+        } catch (IOException | InvalidPathException | UnsupportedOperationException e) {
+            if (!started) {
+                return NOT_HANDLED;
+            }
+            print(
+                    System.err,
+                    FabricCommand.ERROR_PREFIX + "the local node stopped while running this command;"
+                            + " check whether it took effect before retrying\n");
+            return 1;
+        }
+    }
+
+    /** Returns the command socket of the local node that the command targets, or null if it targets none. */
+    private static @Nullable Path socketPath(List<String> arguments) throws IOException {
+        if (arguments.isEmpty()) {
+            return null;
+        }
+        String dataOption = optionValue(arguments, "--data");
+        Path dataDir = dataOption == null ? null : Path.of(dataOption);
+        boolean local = arguments.get(0).equals("peer")
+                || ClientOptions.operatorFile(optionValue(arguments, "--context"), dataDir) == null;
+        return local ? ClientOptions.resolveDataDir(dataDir).resolve(NodeStore.COMMAND_SOCKET) : null;
+    }
+
+    private static @Nullable String optionValue(List<String> arguments, String name) {
+        for (int i = 0; i < arguments.size(); i++) {
+            if (arguments.get(i).startsWith(name + "=")) {
+                return arguments.get(i).substring(name.length() + 1);
+            }
+            if (arguments.get(i).equals(name) && i + 1 < arguments.size()) {
+                return arguments.get(i + 1);
+            }
+        }
+        return null;
+    }
+
+    private static int relayIo(CommandChannel channel, Terminal terminal) throws IOException {
+        while (true) {
+            CommandChannel.Watchdog watchdog = channel.closeAfter(IDLE_TIMEOUT_SECONDS);
+            Frame frame = channel.receive();
+            watchdog.cancel();
+            if (frame.type() == FrameType.EXIT) {
+                return Integer.parseInt(frame.text());
+            } else if (frame.type() == FrameType.READ_LINE) {
+                channel.send(FrameType.LINE, terminal.readLine());
+            } else {
+                print(frame.type() == FrameType.OUT ? System.out : System.err, frame.text());
+            }
+        }
+    }
+
+    private static void print(PrintStream stream, String text) {
+        stream.writeBytes(text.getBytes(StandardCharsets.UTF_8));
+        stream.flush();
+    }
+}

@@ -1,0 +1,439 @@
+package io.wgfabric.cli;
+
+import io.wgfabric.agent.ExitNodeSelector;
+import io.wgfabric.agent.LeaveClient;
+import io.wgfabric.agent.LocalStatus;
+import io.wgfabric.agent.NodeClientFactory;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.cli.admin.NodeCommand;
+import io.wgfabric.cli.logging.ConsoleLogging;
+import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.OutputPrinter;
+import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.cli.support.FastArgParser;
+import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.manager.server.ManagerClients;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.logging.Level;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Implements {@code fabric peer}, which runs and configures the agent on this host. */
+@Command(
+        name = "peer",
+        description = "Run and configure this host as a peer.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  fabric peer join --token TOKEN",
+            "  fabric peer status",
+        })
+@Subcommands({
+    AgentCommand.JoinCommand.class,
+    AgentCommand.RunCommand.class,
+    PeerCommand.StatusCommand.class,
+    PeerCommand.RotateCommand.class,
+    PeerCommand.AdvertiseCommand.class,
+    PeerCommand.ExitNodeCommand.class,
+    PeerCommand.HostsFileCommand.class,
+    PeerCommand.LeaveCommand.class
+})
+final class PeerCommand {
+
+    /** Options and output streams shared by the commands that act on the local node's data directory. */
+    static final class LocalNodeOptions {
+        @Spec(Spec.Target.MIXEE)
+        private @Nullable CommandSpec spec;
+
+        @Option(
+                names = "--data",
+                paramLabel = "DIR",
+                description = "Data directory of the node (env FABRIC_DATA). Default: /var/lib/fabric.")
+        private @Nullable Path dataDir;
+
+        NodeStore store() {
+            return new NodeStore(ClientOptions.resolveDataDir(dataDir));
+        }
+
+        void readOptions(FastArgParser parser) {
+            dataDir = parser.consume("--data").map(Path::of).orElse(null);
+        }
+
+        PrintWriter out() {
+            return spec == null
+                    ? FabricCommand.utf8Writer(System.out)
+                    : spec.commandLine().getOut();
+        }
+
+        PrintWriter err() {
+            return spec == null
+                    ? FabricCommand.utf8Writer(System.err)
+                    : spec.commandLine().getErr();
+        }
+
+        /** Prints a progress message to standard error. */
+        void progress(String message) {
+            ConsoleLogging.printMessage(err(), Level.INFO, "", message, null);
+        }
+    }
+
+    @Command(
+            name = "status",
+            description = "Show this node's interface and tunnels. Does not contact a manager.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric peer status -o json")
+    static final class StatusCommand implements Callable<Integer> {
+        @Mixin
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
+
+        @Mixin
+        private OutputPrinter printer = new OutputPrinter();
+
+        private @Nullable NodeStore runningNode;
+
+        /**
+         * Makes this command report on the node that runs in this process, regardless of its options.
+         *
+         * @return false unless the output is a table, because an agent would retain the serialization library in memory
+         */
+        boolean bindTo(NodeStore store) {
+            runningNode = store;
+            return printer.isTable();
+        }
+
+        @Override
+        public Integer call() throws IOException {
+            LocalStatus status = LocalStatus.read(runningNode == null ? nodeOptions.store() : runningNode)
+                    .withRoundTrips();
+            printer.printValue(status, () -> format(status, Instant.now(), printer.isWide()));
+            return 0;
+        }
+
+        static String format(LocalStatus status, Instant now) {
+            return format(status, now, false);
+        }
+
+        private static String format(LocalStatus status, Instant now, boolean wide) {
+            StringBuilder out = new StringBuilder();
+            out.append("Node ")
+                    .append(status.name())
+                    .append(" (")
+                    .append(status.node())
+                    .append("), role ");
+            out.append(status.role().text())
+                    .append(", cluster ")
+                    .append(status.cluster())
+                    .append('\n');
+            out.append("Interface ").append(status.interfaceName()).append(status.up() ? " is up" : " is DOWN");
+            out.append(" (").append(status.backend()).append("), ");
+            out.append(status.addresses().stream().map(Address::toString).collect(Collectors.joining(", ")));
+            out.append(", revision ").append(status.revision()).append("\n\n");
+            List<String> header =
+                    new ArrayList<>(List.of("PEER", "ADDRESS", "PATH", "ENDPOINT", "AGE", "IN/OUT", "RTT"));
+            if (wide) {
+                header.addAll(List.of("ID", "ROLE", "SLOT", "ADDRESSES"));
+            }
+            TextTable table = TextTable.of(header);
+            for (LocalStatus.PeerStatus peer : status.peers().stream()
+                    .sorted(Comparator.comparing(each -> each.name().text()))
+                    .toList()) {
+                List<Object> row = new ArrayList<>(List.of(
+                        peer.name(),
+                        peer.addresses().isEmpty() ? "-" : peer.addresses().get(0),
+                        peer.via() == null ? "direct" : "via " + peer.via(),
+                        peer.endpoint() == null ? "-" : peer.endpoint(),
+                        peer.lastHandshake() == null ? "-" : formatAge(Duration.between(peer.lastHandshake(), now)),
+                        TableCells.bytes(peer.receivedBytes()) + "/" + TableCells.bytes(peer.sentBytes()),
+                        peer.roundTripMillis() == null
+                                ? "-"
+                                : String.format(Locale.ROOT, "%.1fms", peer.roundTripMillis())));
+                if (wide) {
+                    row.addAll(List.of(
+                            peer.node(),
+                            peer.role().text(),
+                            peer.plane().name().toLowerCase(Locale.ROOT),
+                            peer.addresses().stream().map(Address::toString).collect(Collectors.joining(","))));
+                }
+                table.row(row);
+            }
+            out.append(table);
+            LocalStatus.ExitNodeStatus exit = status.exit();
+            if (exit != null) {
+                out.append("\nExit node ").append(exit.name() == null ? exit.node() : exit.name());
+                out.append(
+                        exit.carries().isEmpty()
+                                ? " is unreachable: internet traffic is blocked until"
+                                        + " it recovers or you run 'fabric peer exit off'\n"
+                                : " routes "
+                                        + exit.carries().stream()
+                                                .map(Prefix::toString)
+                                                .collect(Collectors.joining(" and "))
+                                        + '\n');
+            }
+            for (String warning : status.warnings()) {
+                out.append("\nWARNING: ").append(warning).append('\n');
+            }
+            return out.toString();
+        }
+
+        /** Formats the age of the last handshake. */
+        private static String formatAge(Duration elapsed) {
+            long seconds = Math.max(0, elapsed.toSeconds());
+            return seconds < 1000 ? seconds + "s" : seconds < 60_000 ? seconds / 60 + "m" : seconds / 3600 + "h";
+        }
+    }
+
+    @Command(
+            name = "rotate",
+            description = "Rotate this node's WireGuard keys without packet loss.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric peer rotate")
+    static final class RotateCommand implements Callable<Integer> {
+        @Mixin
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
+
+        @Override
+        public Integer call() throws IOException {
+            NodeStore store = nodeOptions.store();
+            NodeStore.Identity identity = store.identity();
+            NodeClientFactory.of(store).call("POST", "/v1/nodes/" + identity.node() + "/rotate", null, String.class);
+            nodeOptions.out().println("Started key rotation for node " + identity.name() + ".");
+            nodeOptions.out().flush();
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "offer",
+            description = "Advertise subnet routes, or advertise this node as an exit node or hub. Takes effect"
+                    + " once an operator approves it with 'fabric node routes' or 'fabric node hub'.",
+            footerHeading = "%nExamples:%n",
+            footer = {
+                "  fabric peer offer 192.168.7.0/24",
+                "  fabric peer offer 0.0.0.0/0,::/0           act as an exit node",
+                "  fabric peer offer 192.168.7.0/24,hub       act as a subnet router and a hub",
+                "  fabric peer offer 10.1.0.0/16 --withdraw   withdraw all other routes",
+                "  fabric peer offer none",
+            })
+    static final class AdvertiseCommand implements Callable<Integer> {
+        @Mixin
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
+
+        @Parameters(
+                paramLabel = "CIDR",
+                split = ",",
+                description = "Comma-separated routes to advertise, replacing the current ones. Use"
+                        + " 'hub' to relay between nodes, or 'none' to advertise nothing.")
+        private List<String> routes = List.of();
+
+        @Option(names = "--withdraw", description = "Also withdraw approved routes that are not listed.")
+        private boolean withdraw;
+
+        @Override
+        public Integer call() throws IOException {
+            // A manager can advertise routes like any node, for example as the exit node for its devices.
+            NodeStore managerStore =
+                    ManagerClients.nodeStore(nodeOptions.store().directory());
+            NodeStore store = managerStore.hasJoined() ? managerStore : nodeOptions.store();
+            NodeStore.Identity identity = store.identity();
+            boolean hub = routes.contains("hub");
+            List<String> subnets = NodeCommand.noneToEmpty(routes).stream()
+                    .filter(route -> !route.equals("hub"))
+                    .toList();
+            List<String> advertised = new ArrayList<>(subnets);
+            if (hub) {
+                LocalStatus.netmap(store, identity).pools().forEach(pool -> advertised.add(pool.toString()));
+            }
+            if (!withdraw && !advertised.isEmpty()) {
+                requireApprovedRoutesRetained(store, identity, advertised);
+            }
+            ApiRequests.SetRoutesRequest body = new ApiRequests.SetRoutesRequest(
+                    advertised.stream().map(Prefix::parse).toList());
+            NodeClientFactory.of(store)
+                    .call("PUT", "/v1/nodes/" + identity.node() + "/offered-routes", body, String.class);
+            store.hostSettings().saveAdvertisedRoutes(body.networks());
+            if (advertised.isEmpty()) {
+                nodeOptions.out().println(identity.name() + " advertises no routes.");
+            }
+            if (!subnets.isEmpty()) {
+                nodeOptions
+                        .out()
+                        .println(identity.name() + " advertises " + String.join(", ", subnets)
+                                + ". To approve, an operator runs: fabric node routes " + identity.name()
+                                + " --approve " + String.join(",", subnets));
+            }
+            if (hub) {
+                nodeOptions
+                        .out()
+                        .println(identity.name()
+                                + " is available as a hub. To enable it, an operator runs: fabric node hub "
+                                + identity.name());
+            }
+            nodeOptions.out().flush();
+            return 0;
+        }
+
+        /**
+         * Requires that every approved route is still advertised. Other nodes route that traffic through this host, and
+         * would send it unencrypted once the route is withdrawn.
+         */
+        private static void requireApprovedRoutesRetained(
+                NodeStore store, NodeStore.Identity identity, List<String> advertised) throws IOException {
+            List<String> withdrawn = LocalStatus.netmap(store, identity)
+                    .member(identity.node())
+                    .flatMap(self -> Optional.ofNullable(self.routes()))
+                    .orElse(List.of())
+                    .stream()
+                    .map(Prefix::toString)
+                    .filter(approved -> !advertised.contains(approved))
+                    .toList();
+            if (!withdrawn.isEmpty()) {
+                throw new IOException("other nodes reach " + String.join(", ", withdrawn)
+                        + " through this host; list those routes too, or add --withdraw to remove them");
+            }
+        }
+    }
+
+    @Command(
+            name = "exit",
+            description = "Use an exit node as the default route. Internet traffic"
+                    + " is blocked while the exit node is unreachable.",
+            footerHeading = "%nExamples:%n",
+            footer = {"  fabric peer exit gw-1", "  fabric peer exit off"})
+    static final class ExitNodeCommand implements Callable<Integer> {
+        @Mixin
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
+
+        @Parameters(
+                paramLabel = "NODE",
+                description = "Name or ID of a node with an approved route to 0.0.0.0/0"
+                        + " or ::/0, or 'off' to stop using an exit node.")
+        private String node = "";
+
+        @Override
+        public Integer call() throws IOException {
+            NodeStore store = nodeOptions.store();
+            if (node.equals("off")) {
+                ExitNodeSelector.clear(store);
+                nodeOptions.out().println("Exit node disabled; this host uses its own default route.");
+            } else {
+                nodeOptions
+                        .out()
+                        .println("Internet traffic now goes through "
+                                + ExitNodeSelector.select(store, node).name()
+                                + " and is blocked while that node is unreachable."
+                                + " Run 'fabric peer exit off' to disable this.");
+            }
+            nodeOptions.out().flush();
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "names",
+            description = "Enable or disable entries for node names in this host's /etc/hosts.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric peer names off")
+    static final class HostsFileCommand implements Callable<Integer> {
+        @Mixin
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
+
+        @Parameters(paramLabel = "on|off", description = "Whether the agent maintains the entries. Initially on.")
+        private String setting = "";
+
+        @Override
+        public Integer call() throws IOException {
+            if (!setting.equals("on") && !setting.equals("off")) {
+                throw new IllegalArgumentException("value must be 'on' or 'off'");
+            }
+            nodeOptions.store().hostSettings().saveDnsEnabled(setting.equals("on"));
+            nodeOptions
+                    .out()
+                    .println("The agent will "
+                            + (setting.equals("on") ? "maintain node names in" : "remove node names from")
+                            + " /etc/hosts.");
+            nodeOptions.out().flush();
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "leave",
+            description = "Permanently leave the cluster: bring down the tunnel and erase the node's data directory.",
+            footerHeading = "%nExamples:%n",
+            footer = {"  fabric peer leave", "  fabric peer leave --force    if the managers no longer exist"})
+    static final class LeaveCommand implements Callable<Integer> {
+        @Mixin
+        private LocalNodeOptions nodeOptions = new LocalNodeOptions();
+
+        @Mixin
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
+
+        @Option(
+                names = "--force",
+                description = "Leave without contacting a manager. The agent must be stopped."
+                        + " The node stays registered until 'fabric node remove'.")
+        private boolean force;
+
+        @Override
+        public Integer call() throws IOException {
+            NodeStore store = nodeOptions.store();
+            NodeName nodeName = store.identity().name();
+            confirmation.require("Leave the cluster and erase " + store.directory() + "?");
+            if (force) {
+                forceLeave(store);
+            } else {
+                leave(store);
+            }
+            nodeOptions
+                    .out()
+                    .println("Node " + nodeName + " has left the cluster"
+                            + (force ? ". If the cluster still exists, run: fabric node remove " + nodeName : "."));
+            nodeOptions.out().flush();
+            return 0;
+        }
+
+        private static void leave(NodeStore store) throws IOException {
+            try {
+                LeaveClient.leave(store);
+            } catch (ControlException e) {
+                if (e.status() != ControlException.UNREACHABLE) {
+                    throw e;
+                }
+                throw new IOException(
+                        e.getMessage() + "; if the managers are permanently gone, stop the agent and add --force", e);
+            }
+        }
+
+        private static void forceLeave(NodeStore store) throws IOException {
+            if (CommandServer.isListening(store.directory())) {
+                throw new IOException("the agent is running and would bring the tunnel back"
+                        + " up; stop it first: systemctl stop fabric-agent");
+            }
+            LeaveClient.tearDown(store);
+            store.erase();
+        }
+    }
+}

@@ -1,0 +1,378 @@
+package io.wgfabric.cli;
+
+import io.wgfabric.api.Command.SetMeshPolicy;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.cli.admin.MeshCommand;
+import io.wgfabric.cli.admin.SealingKeyCommands;
+import io.wgfabric.cli.logging.ConsoleLogging;
+import io.wgfabric.cli.output.ErrorMessages;
+import io.wgfabric.cli.output.Terminal;
+import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.ManagerAddressOption;
+import io.wgfabric.cli.support.PassphraseOptions;
+import io.wgfabric.cli.support.PoolOptions;
+import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.core.TokenIssuer.IssuedToken;
+import io.wgfabric.core.wire.TokenInfo;
+import io.wgfabric.javalin.http.RestServer;
+import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.InProcessAgentLauncher;
+import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.server.NativeCrypto;
+import io.wgfabric.manager.server.ReplicatedLogFactory;
+import io.wgfabric.manager.server.ServerEnvironment;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Implements {@code fabric server}, which runs and maintains a manager on this host. */
+@Command(
+        name = "server",
+        description = "Run and maintain a manager on this host.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  fabric server init                     create a cluster on this host",
+            "  fabric server join --token TOKEN       add this host as a manager",
+        })
+@Subcommands({
+    ServerCommand.InitCommand.class,
+    ServerCommand.JoinCommand.class,
+    ServerCommand.RunCommand.class,
+    RecoverCommand.class,
+    ServerCommand.EraseCommand.class,
+    SealingKeyCommands.PassphraseCommand.class,
+    SealingKeyCommands.RotateCommand.class
+})
+final class ServerCommand {
+
+    private static final Logger LOGGER = System.getLogger(ServerCommand.class.getName());
+
+    /** The lifetime of the tokens that {@code init} prints. */
+    private static final Duration INITIAL_TOKEN_TTL = Duration.ofHours(24);
+
+    static ServerEnvironment environment(PrintWriter err) {
+        return environment(err, ReplicatedLogFactory::jgroups);
+    }
+
+    private static ServerEnvironment environment(PrintWriter err, ReplicatedLogFactory replication) {
+        return new ServerEnvironment(
+                RestServer.FRONTEND,
+                replication,
+                new InProcessAgentLauncher(),
+                InstantSource.system(),
+                message -> ConsoleLogging.printMessage(err, java.util.logging.Level.INFO, "", message, null));
+    }
+
+    /** Base class of the commands that start a manager and run it until shutdown. */
+    abstract static class ManagerLaunchCommand implements Callable<Integer> {
+        @Spec
+        private @Nullable CommandSpec spec;
+
+        @Mixin
+        private ServerOptions options = new ServerOptions();
+
+        @Mixin
+        private PassphraseOptions passphrase = new PassphraseOptions();
+
+        @Mixin
+        private LogOptions logOptions = new LogOptions();
+
+        abstract FabricServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException;
+
+        abstract void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out);
+
+        /** Returns whether the process exits as soon as the manager has started. */
+        boolean exitsAfterStart() {
+            return false;
+        }
+
+        @Override
+        public Integer call() throws Exception {
+            if (spec == null) {
+                throw new IllegalStateException("field was not injected by picocli");
+            }
+            logOptions.apply();
+            var unused = NativeCrypto.install();
+            PrintWriter out = spec.commandLine().getOut();
+            PrintWriter err = spec.commandLine().getErr();
+            FabricServer server =
+                    start(options, environment(err, options.replication()).withPassphrase(passphrase));
+            if (exitsAfterStart()) {
+                try (server) {
+                    printStartupMessage(server, options, out);
+                    out.flush();
+                }
+                return 0;
+            }
+            ManagerClients.CachingClientProvider access = new ManagerClients.CachingClientProvider(options.dataDir());
+            Runnable stopCommandServer =
+                    CommandServer.start(options.dataDir(), command -> shareClient(access, command));
+            Thread shutdownHook = new Thread(() -> stop(server, stopCommandServer), "fabric-stop");
+            Runtime.getRuntime().addShutdownHook(shutdownHook);
+            printStartupMessage(server, options, out);
+            out.flush();
+            boolean removed = server.awaitStop();
+            stopCommandServer.run();
+            Throwable failure = server.haltCause();
+            if (removed) {
+                printError(err, "this manager was removed from the cluster; its data directory can no longer be used");
+            } else if (failure != null) {
+                printError(
+                        err,
+                        "this manager stopped: " + ErrorMessages.oneLine(failure)
+                                + "; check the disk and the log above, then run 'fabric server run'");
+            }
+            removeHook(shutdownHook);
+            return removed || failure != null ? 1 : 0;
+        }
+
+        /**
+         * Gives an API command this process's open manager connections. Returns false if the command cannot run here.
+         */
+        private static boolean shareClient(ManagerClients.CachingClientProvider access, Object command) {
+            if (!(command instanceof ApiCommand apiCommand)) {
+                return false;
+            }
+            try {
+                apiCommand.client.useClient(access.client());
+                return true;
+            } catch (IOException e) {
+                // The CLI process will hit the same error and report it.
+                return false;
+            }
+        }
+
+        private static void printError(PrintWriter err, String message) {
+            ConsoleLogging.printMessage(err, java.util.logging.Level.SEVERE, FabricCommand.ERROR_PREFIX, message, null);
+        }
+
+        /** Removes the shutdown hook, whose exit status 0 is meant only for a requested shutdown. */
+        private static void removeHook(Thread shutdownHook) {
+            try {
+                Runtime.getRuntime().removeShutdownHook(shutdownHook);
+            } catch (IllegalStateException e) {
+                LOGGER.log(Level.DEBUG, "Shutdown is already in progress");
+            }
+        }
+
+        /**
+         * Stops the manager and exits with status 0. A requested shutdown is not a failure, so this overrides the JVM's
+         * signal exit status.
+         */
+        private static void stop(FabricServer server, Runnable stopCommandServer) {
+            stopCommandServer.run();
+            server.close();
+            System.out.flush();
+            System.err.flush();
+            Runtime.getRuntime().halt(0);
+        }
+    }
+
+    @Command(
+            name = "init",
+            description = "Create a cluster with this host as its first manager, and print the join commands.",
+            footerHeading = "%nExamples:%n",
+            footer = {
+                "  fabric server init",
+                "  fabric server init --name m1 --advertise m1.example.net",
+                "  fabric server init --pool 10.80.0.0/16 --pool6 none --topology hub",
+            })
+    static final class InitCommand extends ManagerLaunchCommand {
+        @Mixin
+        private PoolOptions pools = new PoolOptions();
+
+        @Option(
+                names = "--topology",
+                paramLabel = "mesh|hub",
+                converter = MeshCommand.TopologyConverter.class,
+                defaultValue = "mesh",
+                description = "Topology: mesh (a tunnel between every pair of nodes) or hub (hub-and-spoke through the"
+                        + " managers). Change it later with 'fabric mesh set'. Default: ${DEFAULT-VALUE}.")
+        private Topology topology = Topology.MESH;
+
+        @Mixin
+        private ThenExitOption exitOption = new ThenExitOption();
+
+        @Override
+        boolean exitsAfterStart() {
+            return exitOption.isEnabled();
+        }
+
+        @Override
+        FabricServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
+            FabricServer server =
+                    FabricServer.init(serverOptions.dataDir(), serverOptions.settings(), pools.pools(), environment);
+            if (topology != Topology.MESH) {
+                var unused = server.fabric()
+                        .submit(
+                                Actor.system("init"),
+                                new RequestId("init:mesh"),
+                                new SetMeshPolicy(new MeshSettings(topology, null)))
+                        .toCompletableFuture()
+                        .join()
+                        .orThrow();
+            }
+            return server;
+        }
+
+        @Override
+        void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out) {
+            ServerSettings settings = server.settings();
+            out.println("Cluster "
+                    + server.fabric().view().cluster().orElseThrow().id() + " is up. Its first manager is "
+                    + server.self().name() + " at " + settings.advertise() + ":" + settings.advertisedPort() + ".");
+            out.println();
+            if (Terminal.isStdoutTty()) {
+                printTokens(server, out);
+            } else {
+                // Without a terminal, the output probably goes to a log that others can read, so print no tokens.
+                out.println("To add a peer, run 'fabric token create --role peer'. To tolerate a manager failure,"
+                        + " add two more managers with 'fabric token create --role manager'.");
+            }
+            out.println();
+            out.println("The admin credential is in " + serverOptions.dataDir().resolve("operator.json")
+                    + "; anyone who can read it has full control of the cluster.");
+        }
+
+        private static void printTokens(FabricServer server, PrintWriter out) {
+            IssuedToken peer = issueToken(server, Role.PEER, 0);
+            IssuedToken manager = issueToken(server, Role.MGMT, Limits.MAX_MANAGERS - 1);
+            out.println("To add a peer (unlimited uses, expires " + peer.token().expires() + "):");
+            out.println();
+            out.println("    " + TokenInfo.joinCommand(Role.PEER, peer.text()));
+            out.println();
+            out.println("To add a manager (" + manager.token().uses() + " uses, expires "
+                    + manager.token().expires() + "); three managers tolerate one failure:");
+            out.println();
+            out.println("    " + TokenInfo.joinCommand(Role.MGMT, manager.text()));
+        }
+
+        private static IssuedToken issueToken(FabricServer server, Role role, int uses) {
+            return server.tokens()
+                    .issue(
+                            Actor.system("init"),
+                            new RequestId(UUID.randomUUID().toString()),
+                            CreateTokenRequest.of(role, INITIAL_TOKEN_TTL, uses))
+                    .toCompletableFuture()
+                    .join();
+        }
+    }
+
+    @Command(
+            name = "join",
+            description = "Join an existing cluster as an additional manager.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric server join --token TOKEN --name m2")
+    static final class JoinCommand extends ManagerLaunchCommand {
+        @Option(
+                names = "--token",
+                required = true,
+                paramLabel = "TOKEN",
+                defaultValue = "${env:FABRIC_TOKEN}",
+                description = "Join token from 'fabric token create --role manager'. Set FABRIC_TOKEN"
+                        + " instead to keep the token out of the process list.")
+        private String token = "";
+
+        @Mixin
+        private ManagerAddressOption managerOption = new ManagerAddressOption();
+
+        @Mixin
+        private ThenExitOption exitOption = new ThenExitOption();
+
+        @Override
+        boolean exitsAfterStart() {
+            return exitOption.isEnabled();
+        }
+
+        @Override
+        FabricServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
+            return FabricServer.join(
+                    serverOptions.dataDir(), serverOptions.settings(), token, managerOption.addresses(), environment);
+        }
+
+        @Override
+        void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out) {
+            out.println("Manager " + server.self().name() + " has joined cluster "
+                    + server.fabric().view().cluster().orElseThrow().id() + " as a voter.");
+        }
+    }
+
+    @Command(
+            name = "erase",
+            description = "Erase the stopped manager on this host: its tunnel, routing"
+                    + " rules, state and keys. Does not notify the cluster.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric server erase --yes")
+    static final class EraseCommand implements Callable<Integer> {
+        @Mixin
+        private PeerCommand.LocalNodeOptions nodeOptions = new PeerCommand.LocalNodeOptions();
+
+        @Option(names = "--yes", description = "Confirm the erasure. Without this option, nothing is changed.")
+        private boolean yes;
+
+        @Override
+        public Integer call() throws IOException {
+            Path dataDir = nodeOptions.store().directory();
+            String name = FabricServer.settings(dataDir).name();
+            if (!yes) {
+                throw new IOException(
+                        "manager " + name + " may hold the last copy of the cluster state; back it up, then add --yes");
+            }
+            FabricServer.erase(dataDir);
+            nodeOptions
+                    .out()
+                    .println("Erased manager " + name + ". If the cluster still exists, run: fabric node remove "
+                            + name);
+            nodeOptions.out().flush();
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "run",
+            description = "Run the existing manager on this host. Omitted options keep their previous values.",
+            footerHeading = "%nExamples:%n",
+            footer = {
+                "  fabric server run --data /srv/fabric",
+                "  fabric server run --advertise 10.1.0.1 --manager 10.1.0.2   after IP changes",
+            })
+    static final class RunCommand extends ManagerLaunchCommand {
+        @Mixin
+        private ManagerAddressOption managerOption = new ManagerAddressOption();
+
+        @Override
+        FabricServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
+            Path dataDir = serverOptions.dataDir();
+            return FabricServer.run(
+                    dataDir,
+                    serverOptions.applyTo(FabricServer.settings(dataDir)),
+                    managerOption.addresses(),
+                    environment);
+        }
+
+        @Override
+        void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out) {
+            out.println("Manager " + server.self().name() + " is running at revision "
+                    + server.fabric().view().revision() + ".");
+        }
+    }
+}

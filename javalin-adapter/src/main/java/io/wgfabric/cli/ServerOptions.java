@@ -1,0 +1,157 @@
+package io.wgfabric.cli;
+
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.cli.support.HostName;
+import io.wgfabric.manager.server.ReplicatedLogFactory;
+import io.wgfabric.manager.storage.HostPort;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Command-line options of a manager. An omitted option takes its default, or on a restart its previous value. */
+final class ServerOptions {
+    /**
+     * Bounds of the election timeout. Below the minimum, a GC pause triggers an election; above the maximum, failover
+     * takes too long.
+     */
+    private static final int MIN_ELECTION_TIMEOUT_MILLIS = 50;
+
+    private static final int MAX_ELECTION_TIMEOUT_MILLIS = 60_000;
+
+    @Option(
+            names = "--name",
+            paramLabel = "NAME",
+            description = "Node name, for a new manager only. Default: the hostname.")
+    private @Nullable String name;
+
+    @Option(
+            names = "--advertise",
+            paramLabel = "HOST[:PORT]",
+            description = "Address at which other nodes reach this manager, e.g."
+                    + " m1.example.net. Default: this host's IP address.")
+    private @Nullable String advertise;
+
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            description = "Data directory of the manager (env FABRIC_DATA). Default: /var/lib/fabric.")
+    private @Nullable Path dataDir;
+
+    @Option(
+            names = "--sealing-key",
+            paramLabel = "FILE",
+            description =
+                    "File with the key that encrypts the cluster's secrets. Default: sealing.key in the data directory.")
+    private @Nullable Path sealingKey;
+
+    @Option(names = "--bind", paramLabel = "ADDRESS", description = "IP address to listen on. Default: all addresses.")
+    private @Nullable String bind;
+
+    @Option(names = "--port", paramLabel = "PORT", description = "TCP port for the REST API. Default: 7443.")
+    private @Nullable Integer port;
+
+    @Option(
+            names = "--replication-port",
+            paramLabel = "PORT",
+            description = "TCP port for Raft replication between managers. Default: 7800.")
+    private @Nullable Integer replicationPort;
+
+    @Option(names = "--wireguard-port", paramLabel = "PORT", description = "UDP port for WireGuard. Default: 51820.")
+    private @Nullable Integer wireguardPort;
+
+    @Option(
+            names = "--spare-port",
+            paramLabel = "PORT",
+            description = "UDP port for WireGuard during key rotation. Default: --wireguard-port + 1.")
+    private @Nullable Integer sparePort;
+
+    @Option(
+            names = "--stun-port",
+            paramLabel = "PORT",
+            description = "UDP port on which to serve STUN, e.g. 3478. Default: disabled.")
+    private @Nullable Integer stunPort;
+
+    @Option(
+            names = "--interface",
+            paramLabel = "NAME",
+            description = "WireGuard interface name, for a new manager only. Default: wgf0.")
+    private @Nullable String interfaceName;
+
+    @Option(names = "--no-tunnel", description = "Run without a WireGuard interface, which does not require root.")
+    private boolean noTunnel;
+
+    @Option(
+            names = "--election-timeout",
+            paramLabel = "MILLIS",
+            defaultValue = "${env:FABRIC_ELECTION_TIMEOUT}",
+            description = "Raft election timeout in milliseconds; use the same value on all managers"
+                    + " (env FABRIC_ELECTION_TIMEOUT). Default: adapts to the network.")
+    private @Nullable Integer electionTimeout;
+
+    /**
+     * Returns the opener of the replicated log. The election timeout is not persisted, so it applies only to this run.
+     */
+    ReplicatedLogFactory replication() {
+        if (electionTimeout == null) {
+            return ReplicatedLogFactory::jgroups;
+        }
+        if (electionTimeout < MIN_ELECTION_TIMEOUT_MILLIS || electionTimeout > MAX_ELECTION_TIMEOUT_MILLIS) {
+            throw new IllegalArgumentException("--election-timeout must be between " + MIN_ELECTION_TIMEOUT_MILLIS
+                    + " and " + MAX_ELECTION_TIMEOUT_MILLIS + " ms, but was " + electionTimeout);
+        }
+        return ReplicatedLogFactory.jgroups(Duration.ofMillis(electionTimeout));
+    }
+
+    Path dataDir() {
+        return ClientOptions.resolveDataDir(dataDir);
+    }
+
+    /** Returns the settings of a new manager. */
+    ServerSettings settings() {
+        String address = advertise == null ? HostPort.detectLocalAddress() : advertise;
+        int mainPort = orDefault(wireguardPort, ServerSettings.DEFAULT_WIREGUARD_PORT);
+        return applyTo(new ServerSettings(
+                HostName.toNodeName("manager"),
+                HostPort.parse(address, ServerSettings.DEFAULT_PORT).host(),
+                ServerSettings.DEFAULT_PORT,
+                ServerSettings.DEFAULT_BIND,
+                ServerSettings.DEFAULT_PORT,
+                ServerSettings.DEFAULT_REPLICATION_PORT,
+                mainPort,
+                mainPort == 65_535 ? mainPort - 1 : mainPort + 1,
+                0,
+                ServerSettings.DEFAULT_INTERFACE,
+                true));
+    }
+
+    /** Returns the given settings with the specified options applied. */
+    ServerSettings applyTo(ServerSettings previous) {
+        int newPort = orDefault(port, previous.port());
+        // The advertised port follows the listen port, unless they already differ because of port forwarding.
+        int advertisedPort = previous.advertisedPort() == previous.port() ? newPort : previous.advertisedPort();
+        HostPort advertised = advertise == null
+                ? new HostPort(previous.advertise(), advertisedPort)
+                : HostPort.parse(advertise, newPort);
+        ServerSettings updated = new ServerSettings(
+                name == null ? previous.name() : new NodeName(name).text(),
+                advertised.host(),
+                advertised.port(),
+                bind == null ? previous.bind() : bind,
+                newPort,
+                orDefault(replicationPort, previous.replicationPort()),
+                orDefault(wireguardPort, previous.wireguardPort()),
+                orDefault(sparePort, previous.sparePort()),
+                orDefault(stunPort, previous.stunPort()),
+                interfaceName == null ? previous.interfaceName() : interfaceName,
+                previous.tunnel() && !noTunnel,
+                previous.sealingKey());
+        return sealingKey == null ? updated : updated.withSealingKey(sealingKey);
+    }
+
+    private static int orDefault(@Nullable Integer value, int fallback) {
+        return value == null ? fallback : value;
+    }
+}

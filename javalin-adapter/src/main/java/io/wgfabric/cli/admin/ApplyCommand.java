@@ -1,0 +1,207 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.system.AtomicFiles;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.YamlCodec;
+import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.ClientOptions;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+
+/** Implements {@code fabric apply}, which makes the cluster match a configuration file. */
+@Command(
+        name = "apply",
+        description = "Apply a configuration file to the cluster. Shows a plan first and changes only what differs.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  fabric apply fabric.yaml --plan           show the plan without applying it",
+            "  fabric apply fabric.yaml --secrets new    write new secrets to ./new",
+        })
+public final class ApplyCommand extends ApiCommand {
+    @Parameters(
+            paramLabel = "FILE",
+            description = "Configuration file in YAML or JSON, as written by 'fabric export'. See docs/APPLY.md.")
+    private Path file = Path.of("");
+
+    @Option(names = "--plan", description = "Show the planned changes without applying them.")
+    private boolean dryRun;
+
+    @Option(
+            names = "--secrets",
+            paramLabel = "DIR",
+            description = "Directory for new join tokens and operator credential files, which"
+                    + " keeps them out of logs. Required if the plan creates any.")
+    private @Nullable Path secretsDir;
+
+    @Mixin
+    private ConfirmationPrompt confirmation = new ConfirmationPrompt();
+
+    /**
+     * The machine-readable output.
+     *
+     * @param files the secret files that were written
+     */
+    private record ApplyResult(boolean changed, List<String> steps, List<String> notes, List<String> files) {}
+
+    @Override
+    public Integer call() throws IOException {
+        ClusterConfig desired = ClusterConfig.read(file);
+        ApplyPlan plan = new ApplyPlan(new ClusterSnapshot(client), desired);
+        List<ApplyPlan.Step> steps = plan.steps();
+        List<String> lines = steps.stream().map(ApplyPlan.Step::text).toList();
+        if (printer.isTable()) {
+            lines.forEach(printer.out()::println);
+            plan.notes().forEach(note -> printer.out().println("! " + note));
+            printer.out().flush();
+        }
+        requirePassingPolicy(steps);
+        boolean shouldApply = !dryRun && !steps.isEmpty();
+        List<String> files = new ArrayList<>();
+        if (shouldApply) {
+            requireRetainedAdmin(desired);
+            prepareSecretsDir(steps);
+            confirmation.require("Apply " + formatChangeCount(steps) + "?");
+            for (int completed = 0; completed < steps.size(); completed++) {
+                try {
+                    execute(steps.get(completed)).ifPresent(secretFile -> files.add(secretFile.toString()));
+                } catch (ControlException | IOException e) {
+                    throw new IOException(
+                            "step '" + lines.get(completed) + "' failed after " + completed + " of "
+                                    + formatChangeCount(steps) + ": " + e.getMessage()
+                                    + "; fix the problem and apply the file again",
+                            e);
+                }
+            }
+        }
+        printer.printValue(
+                new ApplyResult(shouldApply, lines, plan.notes(), files),
+                () -> steps.isEmpty()
+                        ? "No changes.\n"
+                        : formatChangeCount(steps) + (shouldApply ? " applied." : " planned; nothing was changed.")
+                                + (files.isEmpty() ? "" : " New secrets: " + String.join(", ", files)) + "\n");
+        return 0;
+    }
+
+    private static String formatChangeCount(List<ApplyPlan.Step> steps) {
+        return steps.size() + (steps.size() == 1 ? " change" : " changes");
+    }
+
+    /** Runs the new policy's tests before any change, unless earlier tag changes could affect their results. */
+    private void requirePassingPolicy(List<ApplyPlan.Step> steps) throws IOException {
+        for (ApplyPlan.Step step : steps) {
+            if (!(step instanceof ApplyPlan.RequestStep request)
+                    || request.path().endsWith("/tags")) {
+                return;
+            }
+            if (request.path().equals("/v1/policy") && request.body() != null) {
+                JsonNode failures =
+                        client.call("POST", "/v1/policy/test", request.body()).path("failures");
+                if (!failures.isEmpty()) {
+                    throw new IOException(
+                            "nothing was changed because the policy's tests failed: " + TableCells.join(failures));
+                }
+            }
+        }
+    }
+
+    /** Rejects a caller who is not an admin, or whom the file would revoke, because the apply would fail partway. */
+    private void requireRetainedAdmin(ClusterConfig desired) throws IOException {
+        JsonNode session = client.call("GET", "/v1/sign-in", null).path("session");
+        String admin = Operator.AccessLevel.ADMIN.text();
+        if (!session.path("access").asString("").equals(admin)) {
+            throw new IOException("applying a file requires the admin role; select an admin credential with --context");
+        }
+        String name = session.path("name").asString();
+        if (session.has("operator")
+                && desired.operators() != null
+                && !admin.equals(desired.operators().get(name))) {
+            throw new IOException("this file would revoke " + name
+                    + ", the operator applying it; keep that operator as an admin, or apply the file as another admin");
+        }
+    }
+
+    private void prepareSecretsDir(List<ApplyPlan.Step> steps) throws IOException {
+        if (steps.stream().allMatch(ApplyPlan.RequestStep.class::isInstance)) {
+            return;
+        }
+        if (secretsDir == null) {
+            throw new IllegalArgumentException(
+                    "the plan creates tokens or credentials; specify a directory for them with --secrets DIR");
+        }
+        for (ApplyPlan.Step step : steps) {
+            if (step instanceof ApplyPlan.CreateOperatorStep create && Files.exists(credentialFile(create))) {
+                throw new IOException(credentialFile(create) + " already exists; move it or choose another directory");
+            }
+        }
+        if (!Files.isDirectory(secretsDir)) {
+            AtomicFiles.createDirectory(secretsDir);
+        }
+    }
+
+    private Path credentialFile(ApplyPlan.CreateOperatorStep create) {
+        return Objects.requireNonNull(secretsDir).resolve(ClientOptions.encode(create.name()) + ".json");
+    }
+
+    /** Executes a step and returns the secret file that it created, if any. */
+    private Optional<Path> execute(ApplyPlan.Step step) throws IOException {
+        if (step instanceof ApplyPlan.CreateOperatorStep create) {
+            var unused = OperatorCommand.create(client, create.name(), create.access(), credentialFile(create));
+            return Optional.of(credentialFile(create));
+        }
+        if (step instanceof ApplyPlan.CreateTokenStep create) {
+            return Optional.of(createToken(create.request()));
+        }
+        ApplyPlan.RequestStep request = (ApplyPlan.RequestStep) step;
+        var unused = client.call(request.method(), request.path(), request.body());
+        return Optional.empty();
+    }
+
+    /**
+     * Creates a token, and revokes it if it cannot be saved. Otherwise the next plan would treat the lost token as
+     * available.
+     */
+    private Path createToken(CreateTokenRequest request) throws IOException {
+        JsonNode created = client.call("POST", "/v1/tokens", request);
+        TokenId id = new TokenId(created.path("id").asString());
+        Path tokenFile = Objects.requireNonNull(secretsDir).resolve(id + ".token");
+        try {
+            AtomicFiles.write(tokenFile, (created.path("token").asString() + "\n").getBytes(StandardCharsets.US_ASCII));
+        } catch (IOException e) {
+            var unused = client.call("DELETE", "/v1/tokens/" + id, null);
+            throw e;
+        }
+        return tokenFile;
+    }
+
+    @Command(
+            name = "export",
+            description =
+                    "Print the cluster configuration in the format of 'fabric apply'. The output contains no secrets.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric export > fabric.yaml")
+    public static final class ExportCommand extends ApiCommand {
+        @Override
+        public Integer call() throws IOException {
+            JsonNode cluster = ClusterConfig.toTree(new ClusterSnapshot(client).export());
+            printer.print(cluster, () -> YamlCodec.format(cluster));
+            return 0;
+        }
+    }
+}

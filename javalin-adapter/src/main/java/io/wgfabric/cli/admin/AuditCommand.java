@@ -1,0 +1,274 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.system.AtomicFiles;
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.core.AuditVerifier;
+import io.wgfabric.core.codec.Json;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Implements {@code fabric audit}, which lists, follows and verifies the audit log. */
+@Command(
+        name = "audit",
+        description = "Show the latest audit log entries: who did what, when, and with what outcome.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  fabric audit --limit 20",
+            "  fabric audit --after 4711 -o json",
+            "  fabric audit --follow",
+            "  fabric audit --follow -o json --place audit.cursor >> audit.jsonl",
+            "  fabric audit --verify",
+            "  fabric audit export audit.jsonl",
+            "  fabric audit --verify --file audit.jsonl"
+        })
+@Subcommands(AuditCommand.ExportCommand.class)
+public final class AuditCommand extends ApiCommand {
+    private static final long POLL_INTERVAL_MILLIS = 1_000;
+
+    /** Consecutive failed requests after which {@code --follow} gives up. Each takes 6 s plus an increasing backoff. */
+    private static final int MAX_CONSECUTIVE_FAILURES = 10;
+
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    @Option(
+            names = "--nodes",
+            description =
+                    "Read the separate log of changes that nodes made themselves, such as new endpoints and keys.")
+    private boolean nodeLog;
+
+    @Option(
+            names = "--after",
+            paramLabel = "N",
+            description = "Start after entry number N. Default: show the latest entries.")
+    private @Nullable Long after;
+
+    @Option(
+            names = "--limit",
+            paramLabel = "COUNT",
+            defaultValue = "100",
+            description = "Maximum number of entries, from 1 to 1000. Default: 100.")
+    private int limit = 100;
+
+    @Option(names = "--follow", description = "Stream new entries until interrupted. With -o json, print JSON Lines.")
+    private boolean follow;
+
+    @Option(
+            names = "--place",
+            paramLabel = "FILE",
+            description = "With --follow: cursor file that stores the number of the last entry"
+                    + " printed, so that an interrupted export resumes without gaps.")
+    private @Nullable Path cursorFile;
+
+    @Option(names = "--verify", description = "Verify the hash chain and report the first invalid entry.")
+    private boolean verify;
+
+    @Option(names = "--file", paramLabel = "FILE", description = "With --verify: verify an exported file offline.")
+    private @Nullable Path file;
+
+    private long savedCursor;
+
+    @Override
+    public Integer call() throws IOException {
+        if (spec != null && ((cursorFile != null && !follow) || (file != null && !verify) || (verify && follow))) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--file requires --verify, --place requires --follow, and --follow"
+                            + " cannot be combined with --verify; see 'fabric audit --help'");
+        }
+        if (verify) {
+            return verify();
+        }
+        return follow ? follow() : list();
+    }
+
+    private int list() throws IOException {
+        String query = AuditLogReader.query(nodeLog, limit) + (after == null ? "" : "&after=" + after);
+        JsonNode entries = client.call("GET", query, null).path("items");
+        printer.print(entries, () -> table(entries, printer.isWide()));
+        return 0;
+    }
+
+    private int verify() throws IOException {
+        AuditLogReader reader = new AuditLogReader(nodeLog, 0);
+        if (file == null) {
+            reader.readToEnd(client, line -> {});
+        } else {
+            reader.readFile(file, line -> {});
+        }
+        AuditVerifier verifier = reader.verifier();
+        AuditEntry first = verifier.first();
+        AuditEntry newest = verifier.last();
+        if (first == null || newest == null) {
+            throw new IOException("no audit entries to verify");
+        }
+        ObjectNode result = Json.mapper()
+                .createObjectNode()
+                .put("first", first.number())
+                .put("last", newest.number())
+                .put("hash", newest.hash().hex());
+        printer.print(
+                result,
+                () -> "Verified entries " + first.number() + " to " + newest.number() + ".\n"
+                        + (first.number() == 1
+                                ? "The chain is complete from the first entry.\n"
+                                : "Entries before " + first.number()
+                                        + " are not included; verify them from earlier exports.\n")
+                        + "Latest hash  " + newest.hash().hex() + "\n");
+        return 0;
+    }
+
+    private int follow() throws IOException {
+        AuditLogReader reader = new AuditLogReader(
+                nodeLog, cursorFile != null ? readCursor(cursorFile) : after == null ? tailCursor() : after);
+        int failures = 0;
+        try {
+            while (!Thread.currentThread().isInterrupted()) {
+                try {
+                    reader.readToEnd(client, this::printEntry);
+                    saveCursor(reader);
+                    failures = 0;
+                } catch (ControlException e) {
+                    failures++;
+                    if (e.isRejection() || failures > MAX_CONSECUTIVE_FAILURES) {
+                        throw e;
+                    }
+                }
+                Thread.sleep(POLL_INTERVAL_MILLIS * (failures + 1));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return 0;
+    }
+
+    /** Returns the entry number after which to resume, or 0 if the cursor file does not exist yet. */
+    private static long readCursor(Path cursorFile) throws IOException {
+        try {
+            return Long.parseLong(Files.readString(cursorFile).strip());
+        } catch (NoSuchFileException e) {
+            return 0;
+        } catch (NumberFormatException e) {
+            throw new IOException(
+                    "cursor file " + cursorFile + " does not contain an entry number; delete it to start over", e);
+        }
+    }
+
+    /**
+     * Saves the cursor after the entries have been printed, so that an interruption may repeat entries but never skips
+     * any.
+     */
+    private void saveCursor(AuditLogReader reader) throws IOException {
+        AuditEntry newest = reader.verifier().last();
+        if (cursorFile != null && newest != null && newest.number() != savedCursor) {
+            savedCursor = newest.number();
+            AtomicFiles.write(cursorFile, (savedCursor + "\n").getBytes(StandardCharsets.US_ASCII));
+        }
+    }
+
+    /** Returns the cursor from which following starts: {@code limit} entries before the end. */
+    private long tailCursor() throws IOException {
+        JsonNode items =
+                client.call("GET", AuditLogReader.query(nodeLog, limit), null).path("items");
+        return items.isEmpty() ? 0 : items.get(0).path("number").asLong() - 1;
+    }
+
+    private void printEntry(AuditLogReader.ExportLine line) {
+        AuditEntry entry = line.entry();
+        printer.out()
+                .println(
+                        printer.isJson()
+                                ? line.json()
+                                : entry.number() + "  " + entry.time() + "  "
+                                        + entry.actor().id() + "  " + entry.action() + "  " + entry.subject() + "  "
+                                        + entry.outcome() + "  " + entry.detail());
+        printer.out().flush();
+    }
+
+    static String table(JsonNode entries, boolean wide) {
+        List<String> fields = List.of("number", "time", "id", "from", "action", "subject", "outcome", "detail");
+        List<String> header =
+                new ArrayList<>(List.of("NUMBER", "TIME", "ACTOR", "SOURCE", "ACTION", "SUBJECT", "OUTCOME", "DETAIL"));
+        if (wide) {
+            header.addAll(List.of("REVISION", "REQUEST", "MANAGER"));
+        }
+        TextTable table = TextTable.of(header);
+        for (JsonNode entry : entries) {
+            JsonNode actor = entry.path("actor");
+            List<String> row = new ArrayList<>();
+            for (String field : fields) {
+                row.add(TableCells.text(field.equals("id") || field.equals("from") ? actor : entry, field));
+            }
+            if (wide) {
+                row.addAll(List.of(
+                        TableCells.text(entry, "revision"),
+                        TableCells.text(entry, "request"),
+                        TableCells.text(entry, "manager")));
+            }
+            table.row(row);
+        }
+        return table.toString();
+    }
+
+    /** Implements {@code fabric audit export}. */
+    @Command(
+            name = "export",
+            description = "Verify all retained audit entries and write them to a file as JSON Lines.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric audit export audit.jsonl")
+    static final class ExportCommand extends ApiCommand {
+        @Parameters(paramLabel = "FILE", description = "Output file. Must not exist.")
+        private @Nullable Path file;
+
+        @Option(names = "--nodes", description = "Export the separate log of changes that nodes made themselves.")
+        private boolean nodeLog;
+
+        @Option(
+                names = "--after",
+                paramLabel = "N",
+                description = "Start after entry number N. Default: export all entries.")
+        private long after;
+
+        @Override
+        public Integer call() throws IOException {
+            if (file == null) {
+                throw new IllegalStateException("field was not injected by picocli");
+            }
+            if (Files.exists(file)) {
+                throw new IOException(file + " already exists; choose another file");
+            }
+            ByteArrayOutputStream lines = new ByteArrayOutputStream();
+            AuditLogReader reader = new AuditLogReader(nodeLog, after);
+            reader.readToEnd(client, line -> lines.writeBytes((line.json() + "\n").getBytes(StandardCharsets.UTF_8)));
+            AtomicFiles.write(file, lines.toByteArray());
+            AuditEntry newest = reader.verifier().last();
+            String message = newest == null
+                    ? "No matching entries; " + file + " is empty."
+                    : "Wrote entries up to " + newest.number() + " to " + file + "; latest hash "
+                            + newest.hash().hex() + ".";
+            printer.out().println(message);
+            printer.out().flush();
+            return 0;
+        }
+    }
+}

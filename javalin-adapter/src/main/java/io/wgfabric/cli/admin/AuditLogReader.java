@@ -1,0 +1,108 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.core.AuditVerifier;
+import io.wgfabric.core.codec.Json;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+/** Reads the audit log from the managers, page by page, or from an export file, and verifies each entry. */
+final class AuditLogReader {
+    private static final int PAGE_SIZE = 1_000;
+
+    /** One line of an export file: an entry and the hash of its predecessor. */
+    record ExportLine(Bytes before, AuditEntry entry) {
+        String json() {
+            return Json.mapper().writeValueAsString(this);
+        }
+    }
+
+    /** Receives each verified line, in order. */
+    interface LineHandler {
+        void handle(ExportLine line);
+    }
+
+    private final AuditVerifier verifier = new AuditVerifier();
+    private final boolean nodeLog;
+    private long cursor;
+
+    /**
+     * @param nodeLog whether to read the separate log of node-initiated changes
+     * @param after the entry number after which to start
+     */
+    AuditLogReader(boolean nodeLog, long after) {
+        this.nodeLog = nodeLog;
+        cursor = after;
+    }
+
+    /** Returns the request path for at most {@code limit} of the latest entries. */
+    static String query(boolean nodeLog, int limit) {
+        return "/v1/audit?limit=" + limit + (nodeLog ? "&nodes=true" : "");
+    }
+
+    AuditVerifier verifier() {
+        return verifier;
+    }
+
+    /**
+     * Reads up to the latest entry from any reachable manager. After a failure, the next call resumes where this one
+     * stopped.
+     *
+     * @throws BrokenChainException if an entry fails verification
+     */
+    void readToEnd(ClientOptions client, LineHandler handler) throws IOException {
+        JsonNode items;
+        do {
+            JsonNode page = client.call("GET", query(nodeLog, PAGE_SIZE) + "&after=" + cursor, null);
+            items = page.path("items");
+            Bytes previousHash = Json.mapper().treeToValue(page.path("before"), Bytes.class);
+            for (JsonNode item : items) {
+                ExportLine line = new ExportLine(previousHash, Json.mapper().treeToValue(item, AuditEntry.class));
+                verifyAndHandle(line, handler);
+                previousHash = line.entry().hash();
+            }
+        } while (items.size() == PAGE_SIZE);
+    }
+
+    /** Reads an export file. */
+    void readFile(Path file, LineHandler handler) throws IOException {
+        try (BufferedReader in = Files.newBufferedReader(file)) {
+            long lineNumber = 0;
+            for (String text = in.readLine(); text != null; text = in.readLine()) {
+                lineNumber++;
+                ExportLine line;
+                try {
+                    line = Json.mapper().readValue(text, ExportLine.class);
+                } catch (JacksonException e) {
+                    throw new BrokenChainException(
+                            "line " + lineNumber + " of " + file + " is not a valid audit entry");
+                }
+                verifyAndHandle(line, handler);
+            }
+        }
+    }
+
+    private void verifyAndHandle(ExportLine line, LineHandler handler) throws BrokenChainException {
+        String error = verifier.check(line.before(), line.entry());
+        if (error != null) {
+            throw new BrokenChainException("audit log verification failed: " + error);
+        }
+        cursor = line.entry().number();
+        handler.handle(line);
+    }
+
+    /** Thrown when an audit entry does not match the hash chain. The one-line message identifies the entry. */
+    static final class BrokenChainException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        BrokenChainException(String message) {
+            super(message);
+        }
+    }
+}

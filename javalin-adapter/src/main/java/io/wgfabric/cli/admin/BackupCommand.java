@@ -1,0 +1,86 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.agent.system.AtomicFiles;
+import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.core.backup.Backup;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Implements {@code fabric backup}, which downloads an encrypted copy of the cluster state. */
+@Command(
+        name = "backup",
+        description = "Write an encrypted backup of the cluster state to a file. The cluster stays online.",
+        footerHeading = "%nExamples:%n",
+        footer = "  fabric backup fabric-$(date +%%F).backup")
+public final class BackupCommand implements Callable<Integer> {
+    private static final Duration DOWNLOAD_TIMEOUT = Duration.ofMinutes(5);
+
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    @Mixin
+    private ClientOptions client = new ClientOptions();
+
+    @Parameters(paramLabel = "FILE", description = "Output file. Must not exist.")
+    private @Nullable Path file;
+
+    @Override
+    public Integer call() throws IOException {
+        if (spec == null || file == null) {
+            throw new IllegalStateException("field was not injected by picocli");
+        }
+        if (Files.exists(file)) {
+            throw new IOException(file + " already exists; choose another file");
+        }
+        byte[] bytes;
+        try (InputStream in = client.open("/v1/backup")) {
+            bytes = readWithTimeout(in);
+        }
+        Backup.Header header = Backup.parse(bytes).header();
+        AtomicFiles.write(file, bytes);
+        PrintWriter out = spec.commandLine().getOut();
+        out.println("Backup of cluster " + header.cluster() + ", epoch " + header.epoch() + ", revision "
+                + header.revision() + ": " + bytes.length + " bytes in " + file + ".");
+        out.println("State digest  " + header.digest().hex());
+        out.println("Sealing key   " + header.sealedUnder());
+        out.println();
+        out.println("Restoring this backup requires the sealing key. Copy sealing.key from any"
+                + " manager's data directory and store it separately from the backup.");
+        out.flush();
+        return 0;
+    }
+
+    private static byte[] readWithTimeout(InputStream in) throws IOException {
+        CompletableFuture<byte[]> download = CompletableFuture.supplyAsync(() -> {
+            try {
+                return in.readNBytes(Backup.MAX_BYTES);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+        try {
+            return download.get(DOWNLOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException | ExecutionException e) {
+            throw new IOException("backup download failed or timed out; nothing was written, try again", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        }
+    }
+}

@@ -1,0 +1,234 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.output.YamlCodec;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.StringNode;
+
+/**
+ * The declarative cluster configuration that {@code fabric export} writes and {@code fabric apply} reads. An omitted
+ * (null) section is left unchanged; a present section is authoritative. Values are normalized, so that equivalent
+ * configurations are equal.
+ *
+ * @param reservations reserved addresses by node name
+ * @param nodes per-node settings; unlisted nodes are left unchanged
+ * @param tokens the currently valid join tokens
+ * @param operators roles by operator name
+ * @param policy {@link #NONE}, or an {@link AccessPolicy}
+ * @param signIn {@link #NONE}, or {@link IdentityProviderSettings}
+ */
+public record ClusterConfig(
+        @Nullable List<Prefix> pools,
+        @Nullable SortedMap<String, SortedSet<Address>> reservations,
+        @Nullable MeshConfig mesh,
+        @Nullable SortedMap<String, NodeConfig> nodes,
+        @Nullable DnsConfig dns,
+        @Nullable List<TokenConfig> tokens,
+        @Nullable SortedMap<String, String> operators,
+        @Nullable JsonNode policy,
+        @Nullable JsonNode signIn) {
+    /** The keyword that removes a setting. An empty value is rejected instead, because it is usually a mistake. */
+    static final JsonNode NONE = StringNode.valueOf("none");
+
+    private static final long MAX_BYTES = 2 << 20;
+
+    public ClusterConfig {
+        if (reservations != null) {
+            reservations.keySet().forEach(NodeName::parse);
+        }
+        if (nodes != null) {
+            nodes.keySet().forEach(NodeName::parse);
+        }
+        if (operators != null
+                && !operators.values().stream()
+                        .map(Operator.AccessLevel::parse)
+                        .toList()
+                        .contains(Operator.AccessLevel.ADMIN)) {
+            throw new IllegalArgumentException("at least one operator must be an admin");
+        }
+    }
+
+    /** @param rotateEvery the key rotation interval, such as {@code 30d}; null for never */
+    record MeshConfig(
+            String topology,
+            @Nullable String rotateEvery,
+            @Nullable Boolean presharedKeys) {
+        MeshConfig {
+            Duration interval = rotateEvery == null ? null : TimeFormat.parseDuration(rotateEvery);
+            var unused = new MeshSettings(Topology.parse(topology), interval); // validates the settings
+            rotateEvery = normalizeDuration(rotateEvery);
+            presharedKeys = falseToNull(presharedKeys);
+        }
+    }
+
+    /**
+     * @param hub null for the default: managers are hubs, other nodes are not
+     * @param routes the approved subnet routes
+     * @param sameSite whether other routers serve the same site
+     */
+    record NodeConfig(
+            @Nullable SortedSet<String> tags,
+            @Nullable Boolean hub,
+            @Nullable SortedSet<Prefix> routes,
+            @Nullable Boolean sameSite) {
+        static final NodeConfig DEFAULT = new NodeConfig(null, null, null, null);
+
+        NodeConfig {
+            tags = emptyToNull(tags);
+            routes = emptyToNull(routes);
+            sameSite = falseToNull(sameSite);
+        }
+    }
+
+    /**
+     * @param records the addresses of each name, or the node that it is an alias for
+     * @param upstreams the DNS servers of each private domain, as {@code ADDRESS:PORT}
+     */
+    record DnsConfig(
+            String domain,
+            @Nullable SortedMap<String, SortedSet<String>> records,
+            @Nullable SortedMap<String, List<Endpoint>> upstreams) {
+        DnsConfig {
+            var unused = new DnsSettings(domain, List.of()); // validates the domain
+            SortedMap<String, SortedSet<String>> targets = new TreeMap<>();
+            orEmpty(records)
+                    .forEach((name, values) -> values.forEach(target -> {
+                        Address address = new DnsRecord(new NodeName(name), target).address();
+                        targets.computeIfAbsent(name, key -> new TreeSet<>()).add(Objects.toString(address, target));
+                    }));
+            records = targets.isEmpty() ? null : targets;
+            SortedMap<String, List<Endpoint>> servers = new TreeMap<>(orEmpty(upstreams));
+            servers.entrySet()
+                    .removeIf(entry -> new DnsSettings.Upstream(entry.getKey(), entry.getValue())
+                            .servers()
+                            .isEmpty());
+            upstreams = servers.isEmpty() ? null : servers;
+        }
+    }
+
+    /**
+     * The settings of a join token. Tokens have no name, so these values identify one.
+     *
+     * @param uses defaults to 1; 0 for unlimited
+     * @param ttl defaults to one hour
+     */
+    record TokenConfig(
+            String role,
+            @Nullable Integer uses,
+            @Nullable String ttl,
+            @Nullable SortedSet<String> tags,
+            @Nullable Address address,
+            @Nullable Boolean needsApproval,
+            @Nullable Boolean ephemeral,
+            @Nullable String grace) {
+        TokenConfig {
+            role = Role.parse(role) == Role.MGMT ? "manager" : role;
+            uses = Objects.requireNonNullElse(uses, 1);
+            ttl = normalizeDuration(Objects.requireNonNullElse(ttl, "1h"));
+            tags = emptyToNull(tags);
+            needsApproval = falseToNull(needsApproval);
+            ephemeral = falseToNull(ephemeral);
+            grace = normalizeDuration(grace);
+        }
+
+        CreateTokenRequest toRequest() {
+            return new CreateTokenRequest(
+                    Role.parse(role).text(),
+                    toSeconds(ttl),
+                    uses,
+                    List.copyOf(orEmpty(tags)),
+                    address,
+                    ephemeral,
+                    null,
+                    needsApproval,
+                    toSeconds(grace));
+        }
+    }
+
+    /** @throws IllegalArgumentException if the file is invalid; the message gives the location */
+    public static ClusterConfig read(Path file) throws IOException {
+        ObjectNode tree = YamlCodec.read(file, MAX_BYTES, "pools");
+        requireValues(tree, file + ": ");
+        if (tree.has("policy") && !tree.get("policy").equals(NONE)) {
+            AccessPolicy policy = YamlCodec.convert(tree.get("policy"), AccessPolicy.class, file);
+            policy.validationError().ifPresent(problem -> {
+                throw new IllegalArgumentException(file + ": " + problem);
+            });
+            tree.set("policy", toTree(policy));
+        }
+        if (tree.has("signIn") && !tree.get("signIn").equals(NONE)) {
+            tree.set(
+                    "signIn",
+                    toTree(IdentityProviderSettings.of(
+                            YamlCodec.convert(tree.get("signIn"), IdentityProviderSettings.class, file)
+                                    .provider())));
+        }
+        return YamlCodec.convert(tree, ClusterConfig.class, file);
+    }
+
+    private static void requireValues(JsonNode value, String path) {
+        if (value.isNull()) {
+            throw new IllegalArgumentException(path + " has no value; omit it, or use [], {} or none");
+        }
+        value.properties().forEach(field -> requireValues(field.getValue(), path + "[\"" + field.getKey() + "\"]"));
+        if (value.isArray()) {
+            value.forEach(item -> requireValues(item, path));
+        }
+    }
+
+    static JsonNode toTree(Object value) {
+        return Json.mapper().valueToTree(value);
+    }
+
+    static @Nullable Long toSeconds(@Nullable String duration) {
+        return duration == null ? null : TimeFormat.parseDuration(duration).toSeconds();
+    }
+
+    private static @Nullable String normalizeDuration(@Nullable String duration) {
+        return duration == null
+                ? null
+                : TimeFormat.formatExact(TimeFormat.parseDuration(duration).toSeconds());
+    }
+
+    private static @Nullable Boolean falseToNull(@Nullable Boolean flag) {
+        return Boolean.TRUE.equals(flag) ? flag : null;
+    }
+
+    private static <T> @Nullable SortedSet<T> emptyToNull(@Nullable SortedSet<T> items) {
+        return items == null || items.isEmpty() ? null : items;
+    }
+
+    static <T> SortedSet<T> orEmpty(@Nullable SortedSet<T> items) {
+        return items == null ? Collections.emptySortedSet() : items;
+    }
+
+    static <V> SortedMap<String, V> orEmpty(@Nullable SortedMap<String, V> items) {
+        return items == null ? Collections.emptySortedMap() : items;
+    }
+}

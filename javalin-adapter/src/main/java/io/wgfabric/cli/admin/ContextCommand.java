@@ -1,0 +1,168 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.OutputPrinter;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.support.ContextStore;
+import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.manager.storage.OperatorFile;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Implements {@code fabric context}, which selects the cluster that other commands target. */
+@Command(
+        name = "context",
+        description = "Manage named operator credentials for multiple clusters and select the default"
+                + " one. Contexts are stored in $FABRIC_HOME, or else in ~/.config/fabric.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  fabric context add berlin --file operator.json",
+            "  fabric context use berlin",
+            "  fabric status --context paris          use another context for one command",
+        })
+@Subcommands({
+    ContextCommand.ListCommand.class,
+    ContextCommand.UseCommand.class,
+    ContextCommand.AddCommand.class,
+    ContextCommand.RemoveCommand.class
+})
+public final class ContextCommand {
+
+    @Command(
+            name = "list",
+            aliases = "ls",
+            description = "List contexts. An asterisk marks the current one.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric context list -o json")
+    static final class ListCommand implements Callable<Integer> {
+        @Mixin
+        private OutputPrinter printer = new OutputPrinter();
+
+        @Override
+        public Integer call() throws IOException {
+            ArrayNode rows = JsonNodeFactory.instance.arrayNode();
+            TextTable table = new TextTable("CURRENT", "NAME", "CLUSTER", "MANAGERS");
+            for (ContextStore.Entry entry : ContextStore.forCurrentUser().list()) {
+                ObjectNode row = rows.addObject().put("name", entry.name()).put("current", entry.isCurrent());
+                String cluster = "-";
+                List<String> managers = List.of();
+                try {
+                    OperatorFile file = OperatorFile.read(entry.file());
+                    cluster = file.cluster().text();
+                    managers = file.managers();
+                } catch (IOException e) {
+                    // List a corrupt context too, so that the user can remove it.
+                    row.put("error", e.getMessage());
+                }
+                row.put("cluster", cluster);
+                managers.forEach(row.putArray("managers")::add);
+                table.row(
+                        entry.isCurrent() ? "*" : "",
+                        entry.name(),
+                        cluster,
+                        managers.isEmpty() ? "-" : String.join(",", managers));
+            }
+            printer.print(rows, table::toString);
+            return 0;
+        }
+    }
+
+    /** Base class of the subcommands that modify contexts and print a confirmation. */
+    abstract static class ContextSubcommand implements Callable<Integer> {
+        @Spec
+        private @Nullable CommandSpec spec;
+
+        void println(String line) {
+            if (spec == null) {
+                throw new IllegalStateException("field was not injected by picocli");
+            }
+            PrintWriter out = spec.commandLine().getOut();
+            out.println(line);
+            out.flush();
+        }
+    }
+
+    @Command(
+            name = "use",
+            description = "Set the current context, which commands use by default.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric context use berlin")
+    static final class UseCommand extends ContextSubcommand {
+        @Parameters(paramLabel = "NAME", description = "Context name.")
+        private String name = "";
+
+        @Override
+        public Integer call() throws IOException {
+            ContextStore.forCurrentUser().use(name);
+            println("Switched to context " + name + ".");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "add",
+            description = "Save a copy of an operator credential file as a context."
+                    + " The first context becomes the current one.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric context add berlin --file operator.json")
+    static final class AddCommand extends ContextSubcommand {
+        @Parameters(paramLabel = "NAME", description = "Context name, e.g. berlin. Allowed characters: a-z 0-9 . _ -")
+        private String name = "";
+
+        @Option(
+                names = "--file",
+                required = true,
+                paramLabel = "FILE",
+                description =
+                        "Credential file from 'fabric operator create --out', or the first manager's operator.json.")
+        private Path file = Path.of("operator.json");
+
+        @Override
+        public Integer call() throws IOException {
+            ContextStore contexts = ContextStore.forCurrentUser();
+            contexts.add(name, file);
+            boolean isCurrent = contexts.current().filter(name::equals).isPresent();
+            println("Added context " + name
+                    + (isCurrent
+                            ? " and switched to it."
+                            : "; run 'fabric context use " + name + "' to switch to it."));
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "remove",
+            aliases = "rm",
+            description = "Remove a context and delete its copy of the credential file.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric context remove berlin")
+    static final class RemoveCommand extends ContextSubcommand {
+        @Mixin
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
+
+        @Parameters(paramLabel = "NAME", description = "Context name.")
+        private String name = "";
+
+        @Override
+        public Integer call() throws IOException {
+            var unused = ContextStore.forCurrentUser().require(name);
+            confirmation.require("Delete the credential of context " + name + "?");
+            ContextStore.forCurrentUser().remove(name);
+            println("Removed context " + name + ".");
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,413 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.agent.system.AtomicFiles;
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.Terminal;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.NodeNameCompleter;
+import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
+import io.wgfabric.core.wire.DeviceMessages.AddDeviceResponse;
+import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
+import io.wgfabric.core.wire.DeviceMessages.DeviceImportRequest;
+import io.wgfabric.core.wire.DeviceMessages.GatewayList;
+import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
+import io.wgfabric.manager.devices.DeviceConfigWriter;
+import io.wgfabric.manager.devices.DeviceConfigWriter.Platform;
+import io.wgfabric.manager.devices.QrImage;
+import io.wgfabric.manager.devices.WgQuickServerConfig;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+
+/** Implements {@code fabric device}, which manages WireGuard clients that run no agent. */
+@Command(
+        name = "device",
+        description = "Manage devices: phones, laptops and routers that run WireGuard without an agent.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  fabric device add phone-1", "  fabric device list"})
+@Subcommands({
+    DeviceCommand.AddCommand.class,
+    DeviceCommand.ListCommand.class,
+    DeviceCommand.RemoveCommand.class,
+    DeviceCommand.GatewaysCommand.class,
+    DeviceCommand.ImportCommand.class
+})
+public final class DeviceCommand {
+    @Command(
+            name = "add",
+            description =
+                    "Add a device and print its WireGuard configuration, which holds the only copy of its private key.",
+            footerHeading = "%nExamples:%n",
+            footer = {
+                "  fabric device add phone-1 --qr",
+                "  fabric device add laptop-1 --out office.conf --tag staff --ttl 90d",
+                "  fabric device add shop-7 --platform openwrt --route 192.168.7.0/24"
+            })
+    static final class AddCommand extends ApiCommand {
+        @Parameters(paramLabel = "NAME", description = "Device name, e.g. phone-1.")
+        private String name = "";
+
+        @Option(
+                names = "--out",
+                paramLabel = "FILE",
+                description = "Write the configuration to FILE, which must not exist. Default: standard output.")
+        private @Nullable Path outputFile;
+
+        @Option(
+                names = "--qr",
+                description =
+                        "Print the configuration as a QR code. Default: enabled on a terminal, unless --out is set.")
+        private boolean qr;
+
+        @Option(
+                names = "--public-key",
+                paramLabel = "KEY",
+                description = "Public key of a key pair generated on the device. The configuration"
+                        + " then omits the private key. Default: generate a key pair.")
+        private @Nullable String publicKey;
+
+        @Option(
+                names = "--exit",
+                description = "Route all of the device's traffic through the gateways, which must be exit nodes.")
+        private boolean useExitNode;
+
+        @Option(
+                names = "--platform",
+                paramLabel = "NAME",
+                description = "Configuration format: any, networkd or openwrt. Default: any,"
+                        + " for the official apps, wg-quick and NetworkManager.")
+        private Platform platform = Platform.ANY;
+
+        @Option(
+                names = "--tag",
+                paramLabel = "TAG",
+                description = "Tag for use in access policies, e.g. staff. Repeatable.")
+        private List<String> tags = List.of();
+
+        @Option(
+                names = "--route",
+                paramLabel = "CIDR",
+                split = ",",
+                description = "Subnet to route through the device, e.g. 192.168.7.0/24. Repeatable.")
+        private List<String> routes = List.of();
+
+        @Option(
+                names = "--same-site",
+                description = "Make the device a standby router for subnets that another node already routes.")
+        private boolean sameSite;
+
+        @Option(
+                names = "--ttl",
+                paramLabel = "DURATION",
+                converter = TimeFormat.DurationConverter.class,
+                description = "Remove the device after this duration, e.g. 12h or 90d. Default: never.")
+        private @Nullable Duration ttl;
+
+        @Override
+        public Integer call() throws IOException {
+            boolean scannable = publicKey == null && platform == Platform.ANY;
+            if (qr && !scannable) {
+                throw new IllegalArgumentException("--qr cannot be combined with --public-key or --platform; a QR"
+                        + " code holds a complete configuration for the official apps");
+            }
+            List<Path> paths = outputPaths();
+            PrivateKey privateKey = PrivateKey.generate(new SecureRandom());
+            AddDeviceRequest request = new AddDeviceRequest(
+                    new NodeName(name),
+                    publicKey == null ? privateKey.publicKey() : PublicKey.parse(publicKey),
+                    tags,
+                    routes.stream().map(Prefix::parse).toList(),
+                    sameSite,
+                    ttl == null ? null : ttl.toSeconds(),
+                    useExitNode);
+            DeviceConfig config = decode(client.call("POST", "/v1/devices", request), AddDeviceResponse.class)
+                    .config();
+            List<String> contents =
+                    new DeviceConfigWriter(config, publicKey == null ? privateKey : null).render(platform);
+            for (int i = 0; i < paths.size(); i++) {
+                AtomicFiles.write(paths.get(i), contents.get(i).getBytes(StandardCharsets.UTF_8));
+            }
+            String file = outputFile == null ? contents.get(0) : null;
+            boolean showQrCode = qr || (scannable && outputFile == null && Terminal.isStdoutTty());
+            printer.printValue(
+                    new AddResult(config.id(), config.name(), config.addresses(), file),
+                    () -> Objects.toString(file, "")
+                            + (showQrCode
+                                    ? QrImage.of(contents.get(0))
+                                            .map(QrImage::text)
+                                            .orElse("# This configuration is too large for a QR code.\n")
+                                    : ""));
+            printer.note("Device " + name + " has address " + config.addresses().get(0) + " and connects to "
+                    + config.gateways().endpoint() + " over UDP. "
+                    + (outputFile == null
+                            ? "This is the only copy of its configuration."
+                            : "Copy " + paths.stream().map(Path::toString).collect(Collectors.joining(" and "))
+                                    + " to the device."));
+            if (outputFile != null
+                    && platform == Platform.ANY
+                    && !DeviceConfigWriter.isValidFileName(String.valueOf(outputFile.getFileName()))) {
+                printer.note("Some WireGuard clients reject this file name; rename the file to "
+                        + DeviceConfigWriter.tunnelName(config.name()) + ".conf.");
+            }
+            return 0;
+        }
+
+        /** @param file the configuration text; null if it was written to disk */
+        record AddResult(
+                NodeId id,
+                NodeName name,
+                List<Address> addresses,
+                @Nullable String file) {}
+
+        /**
+         * Returns the output files. They are validated up front, because a private key that cannot be written is lost.
+         */
+        private List<Path> outputPaths() throws IOException {
+            List<String> extensions = DeviceConfigWriter.extensions(platform);
+            if (outputFile == null) {
+                if (extensions.size() > 1) {
+                    throw new IllegalArgumentException(
+                            "this platform needs two files; specify the first one, e.g. --out fabric"
+                                    + extensions.get(0));
+                }
+                return List.of();
+            }
+            String stem = outputFile.toString().replaceFirst("\\.[a-z]+$", "");
+            List<Path> paths = extensions.size() == 1
+                    ? List.of(outputFile)
+                    : extensions.stream()
+                            .map(extension -> Path.of(stem + extension))
+                            .toList();
+            for (Path path : paths) {
+                if (Files.exists(path)
+                        || !Files.isWritable(path.toAbsolutePath().resolveSibling("."))) {
+                    throw new IOException(path + " already exists or is not writable; choose another --out");
+                }
+            }
+            return paths;
+        }
+    }
+
+    private static <T> T decode(JsonNode response, Class<T> type) {
+        return RecordCodec.readResponse(response.toString().getBytes(StandardCharsets.UTF_8), type);
+    }
+
+    @Command(
+            name = "list",
+            aliases = "ls",
+            description = "List devices. Use 'fabric node' to tag, rename or quarantine them.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric device list")
+    static final class ListCommand extends ApiCommand {
+        @Override
+        public Integer call() throws IOException {
+            JsonNode devices = client.list("/v1/nodes").removeIf(node -> !node.has("device"));
+            Instant now = Instant.now();
+            TextTable table = new TextTable(
+                    "NAME", "STATUS", "ADDRESS", "GATEWAY", "HANDSHAKE", "RECEIVED/SENT", "ENDPOINT", "EXPIRES");
+            for (JsonNode node : TableCells.sortedByName(devices)) {
+                JsonNode state = node.path("device");
+                table.row(
+                        TableCells.text(node, "name"),
+                        NodeCommand.colorStatus(TableCells.text(node, "status")),
+                        node.at("/addresses/0").asString(),
+                        TableCells.text(state, "gateway"),
+                        TimeFormat.formatRelative(node.path("lastSeen").asString(""), now),
+                        NodeCommand.formatTraffic(node),
+                        TableCells.text(state, "endpoint"),
+                        TimeFormat.formatRelative(state.path("expires").asString(""), now));
+            }
+            printer.print(devices, table::toString);
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "remove",
+            aliases = "rm",
+            description = "Permanently remove a device and revoke the join token that it used.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric device remove phone-1")
+    static final class RemoveCommand extends NodeCommand.NodeSubcommand {
+        @Parameters(paramLabel = "DEVICE", description = "Device name or ID.")
+        private String device = "";
+
+        @Option(names = "--keep-token", description = "Do not revoke the device's join token.")
+        private boolean keepToken;
+
+        @Mixin
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
+
+        @Override
+        public Integer call() throws IOException {
+            if (!call("GET", device, "", null).has("device")) {
+                throw new IllegalArgumentException(device + " is not a device; use 'fabric node remove'");
+            }
+            confirmation.require("Permanently remove device " + device + "?");
+            printer.print(
+                    call("DELETE", device, "?keep-token=" + keepToken, null),
+                    () -> "Removed device " + device + "; its configuration no longer works.\n");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "gateways",
+            description = "Show or set the gateways, the hubs that devices connect"
+                    + " to. Initially the managers are the gateways.",
+            footerHeading = "%nExamples:%n",
+            footer = {"  fabric device gateways", "  fabric device gateways gw-1 gw-2 --host vpn.example.org"})
+    static final class GatewaysCommand extends ApiCommand {
+        @Parameters(
+                paramLabel = "NODE",
+                completionCandidates = NodeNameCompleter.class,
+                arity = "0..*",
+                description = "Nodes that replace the current gateways, or 'none'.")
+        private @Nullable List<String> nodes;
+
+        @Option(
+                names = "--host",
+                paramLabel = "HOST",
+                description = "Gateway hostname or IP address for new device configurations, e.g. vpn.example.org.")
+        private @Nullable String host;
+
+        @Option(
+                names = "--port",
+                paramLabel = "PORT",
+                description =
+                        "UDP port of the gateways, initially 51822. Changing it breaks existing device configurations.")
+        private @Nullable Integer port;
+
+        @Option(
+                names = "--new-key",
+                description =
+                        "Replace a compromised gateway key. Every device must be updated with the new public key.")
+        private boolean newKey;
+
+        @Mixin
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
+
+        @Override
+        public Integer call() throws IOException {
+            if (newKey) {
+                confirmation.require("Disconnect every device until its configuration has the new key?");
+            }
+            JsonNode gateways = nodes == null && host == null && port == null && !newKey
+                    ? client.call("GET", "/v1/gateways", null)
+                    : client.call(
+                            "PUT",
+                            "/v1/gateways",
+                            new SetGatewaysRequest(
+                                    nodes == null ? null : NodeCommand.noneToEmpty(nodes), host, port, newKey));
+            printer.print(gateways, () -> formatGateways(gateways));
+            return 0;
+        }
+    }
+
+    private static String formatGateways(JsonNode gateways) {
+        GatewaySettings shared = decode(gateways, GatewayList.class).shared();
+        return shared == null
+                ? "No gateways yet; the managers become gateways when the first device is added.\n"
+                : "Gateways     " + TableCells.join(gateways.path("nodes")) + "\nEndpoint     " + shared.endpoint()
+                        + "\nPublic key   " + shared.key() + "\nDNS server   "
+                        + shared.addresses().get(0) + "\n";
+    }
+
+    @Command(
+            name = "import",
+            description = "Replace an existing WireGuard server with the gateways. Its"
+                    + " peers become devices and keep their configurations.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric device import /etc/wireguard/wg0.conf --gateway gw-1")
+    static final class ImportCommand extends ApiCommand {
+        private static final int MAX_BYTES = 4 << 20;
+
+        /** The number of peers that fit in one request. */
+        private static final int BATCH_SIZE = 150;
+
+        @Parameters(paramLabel = "FILE", description = "The server's wg-quick or wg-easy configuration file.")
+        private Path file = Path.of("");
+
+        @Option(
+                names = "--gateway",
+                paramLabel = "NODE",
+                description = "Hub that takes over the server's traffic. Repeatable. Default: the current gateways.")
+        private @Nullable List<String> nodes;
+
+        @Option(
+                names = "--host",
+                paramLabel = "HOST",
+                description = "Gateway hostname or IP address for devices added later.")
+        private @Nullable String host;
+
+        @Option(
+                names = "--no-exit",
+                description = "Import even if the server provided internet access and the gateways are not exit nodes.")
+        private boolean noExit;
+
+        @Override
+        public Integer call() throws IOException {
+            if (!Files.isRegularFile(file) || Files.size(file) > MAX_BYTES) {
+                throw new IOException(file + " must be a regular file of at most 4 MiB");
+            }
+            WgQuickServerConfig server =
+                    WgQuickServerConfig.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+            int count = server.peers().size();
+            JsonNode gateways = importBatch(server, 0);
+            for (int imported = BATCH_SIZE; imported < count; imported += BATCH_SIZE) {
+                printer.note("Imported " + imported + " of " + count
+                        + " peers. If the import fails, rerun the command to resume.");
+                importBatch(server, imported);
+            }
+            printer.print(
+                    gateways,
+                    () -> formatGateways(gateways) + "Imported " + count
+                            + " peers as devices. Stop the old server and forward its UDP port " + server.port()
+                            + " to a gateway.\n");
+            return 0;
+        }
+
+        private JsonNode importBatch(WgQuickServerConfig server, int offset) throws IOException {
+            return client.call(
+                    "POST",
+                    "/v1/devices/import",
+                    new DeviceImportRequest(
+                            new SetGatewaysRequest(nodes, host, server.port(), null),
+                            server.privateKey(),
+                            server.pools(),
+                            server.addresses(),
+                            server.masquerades() && !noExit,
+                            server.peers()
+                                    .subList(
+                                            offset,
+                                            Math.min(
+                                                    offset + BATCH_SIZE,
+                                                    server.peers().size()))));
+        }
+    }
+}

@@ -1,0 +1,184 @@
+package io.wgfabric.cli.admin;
+
+import static io.wgfabric.cli.support.ClientOptions.encode;
+
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.core.wire.ApiRequests;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+
+/** Implements {@code fabric dns}, which manages the cluster's DNS names. */
+@Command(
+        name = "dns",
+        description = "Manage DNS records, the cluster domain and upstream DNS servers.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  fabric dns list", "  fabric dns add db A 10.120.0.9"})
+@Subcommands({
+    DnsCommand.ListCommand.class,
+    DnsCommand.AddCommand.class,
+    DnsCommand.RemoveCommand.class,
+    DnsCommand.DomainCommand.class,
+    DnsCommand.UpstreamCommand.class
+})
+public final class DnsCommand {
+
+    /** Base class of the subcommands that call the DNS API. */
+    abstract static class DnsSubcommand extends ApiCommand {
+        JsonNode call(String method, String path, @Nullable Object body) throws IOException {
+            return client.call(method, "/v1/dns" + path, body);
+        }
+    }
+
+    @Command(
+            name = "list",
+            aliases = "ls",
+            description = "List all DNS names. Each resolves with or without the cluster domain.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric dns list -o json")
+    static final class ListCommand extends DnsSubcommand {
+        @Override
+        public Integer call() throws IOException {
+            JsonNode dns = call("GET", "", null);
+            printer.print(dns, () -> {
+                TextTable table = new TextTable("NAME", "TYPE", "TARGET", "SOURCE");
+                for (JsonNode row : TableCells.sortedByName(dns.path("names"))) {
+                    table.row(
+                            row.path("name").asString() + "."
+                                    + dns.path("domain").asString(),
+                            row.path("type").asString(),
+                            row.path("target").asString(),
+                            row.path("node").asBoolean() ? "node" : "record");
+                }
+                for (JsonNode upstream : dns.path("upstreams")) {
+                    table.row(
+                            upstream.path("domain").asString(),
+                            "NS",
+                            TableCells.join(upstream.path("servers")),
+                            "upstream");
+                }
+                return table.toString();
+            });
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "add",
+            description = "Add a DNS record. The name must not belong to a node, and may have multiple addresses.",
+            footerHeading = "%nExamples:%n",
+            footer = {"  fabric dns add db A 10.120.0.9", "  fabric dns add www CNAME web-1"})
+    static final class AddCommand extends DnsSubcommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "Record name without the domain, e.g. db.")
+        private String name = "";
+
+        @Parameters(index = "1", paramLabel = "TYPE", description = "Record type: A, AAAA or CNAME.")
+        private String type = "";
+
+        @Parameters(index = "2", paramLabel = "TARGET", description = "IP address, or a node name for a CNAME.")
+        private String target = "";
+
+        @Override
+        public Integer call() throws IOException {
+            DnsRecord record = new DnsRecord(new NodeName(name), target);
+            if (!record.type().equals(type.toUpperCase(Locale.ROOT))) {
+                throw new IllegalArgumentException(
+                        "target " + target + " requires a record of type " + record.type() + ", not " + type);
+            }
+            JsonNode dns = call("POST", "/records", new ApiRequests.AddDnsRecordRequest(record.name(), target));
+            printer.print(dns, () -> qualifiedName(name, dns) + " resolves to " + target + " on all nodes.\n");
+            return 0;
+        }
+    }
+
+    private static String qualifiedName(String name, JsonNode dns) {
+        return name + "." + dns.path("domain").asString();
+    }
+
+    @Command(
+            name = "remove",
+            aliases = "rm",
+            description = "Remove all DNS records with the given name.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric dns remove db")
+    static final class RemoveCommand extends DnsSubcommand {
+        @Parameters(paramLabel = "NAME", description = "Record name without the domain, e.g. db.")
+        private String name = "";
+
+        @Override
+        public Integer call() throws IOException {
+            JsonNode dns = call("DELETE", "/records/" + encode(name), null);
+            printer.print(dns, () -> "Removed " + qualifiedName(name, dns) + ".\n");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "domain",
+            description = "Show or set the cluster's DNS domain.",
+            footerHeading = "%nExamples:%n",
+            footer = {"  fabric dns domain", "  fabric dns domain corp.example"})
+    static final class DomainCommand extends DnsSubcommand {
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "DOMAIN",
+                description = "New domain, e.g. corp.example. Omit it to show the current one.")
+        private List<String> domain = List.of();
+
+        @Override
+        public Integer call() throws IOException {
+            JsonNode dns = domain.isEmpty()
+                    ? call("GET", "", null)
+                    : call("PUT", "/domain", new ApiRequests.SetDomainRequest(domain.get(0)));
+            printer.print(dns, () -> dns.path("domain").asString() + "\n");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "upstream",
+            description = "Forward DNS queries for a private domain to specific servers (split DNS).",
+            footerHeading = "%nExamples:%n",
+            footer = {
+                "  fabric dns upstream corp.example 10.3.1.53 10.3.1.54:5353",
+                "  fabric dns upstream corp.example none"
+            })
+    static final class UpstreamCommand extends DnsSubcommand {
+        @Parameters(index = "0", paramLabel = "DOMAIN", description = "Private domain, e.g. corp.example.")
+        private String domain = "";
+
+        @Parameters(
+                index = "1..*",
+                arity = "1..*",
+                paramLabel = "SERVER",
+                description =
+                        "Up to three DNS servers as ADDRESS[:PORT], or 'none' to stop forwarding. Default port: 53.")
+        private List<String> servers = List.of();
+
+        @Override
+        public Integer call() throws IOException {
+            List<Endpoint> parsed = servers.stream()
+                    .filter(server -> !server.equals("none"))
+                    .map(server -> server.matches("(\\[.*]|[^:]*):\\d+")
+                            ? Endpoint.parse(server)
+                            : new Endpoint(Address.parse(server), 53))
+                    .toList();
+            JsonNode dns = call("PUT", "/upstreams", new DnsSettings.Upstream(domain, parsed));
+            String resolvers = parsed.isEmpty() ? "their default DNS servers" : String.join(", ", servers);
+            printer.print(dns, () -> "Nodes now resolve " + domain + " through " + resolvers + ".\n");
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,134 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.core.wire.ApiRequests;
+import java.io.IOException;
+import java.time.Instant;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
+import tools.jackson.databind.JsonNode;
+
+/** Implements {@code fabric key}, which manages the cluster's signing keys. */
+@Command(
+        name = "key",
+        description = "List and rotate the keys that sign join tokens, netmaps and certificates.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  fabric key list", "  fabric key rotate token"})
+@Subcommands({KeyCommand.ListCommand.class, KeyCommand.RotateCommand.class, KeyCommand.RetireCommand.class})
+public final class KeyCommand {
+
+    static final class SigningKeyConverter implements ITypeConverter<SigningKeyType> {
+        @Override
+        public SigningKeyType convert(String text) {
+            try {
+                return SigningKeyType.parse(text);
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    @Command(
+            name = "list",
+            aliases = "ls",
+            description = "List the signing keys and their rotation state.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric key list")
+    static final class ListCommand extends ApiCommand {
+        @Override
+        public Integer call() throws IOException {
+            JsonNode keys = client.list("/v1/signing-keys");
+            printer.print(keys, () -> table(keys));
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "rotate",
+            description = "Rotate a signing key. The old key is retired once nothing depends on it.",
+            footerHeading = "%nExamples:%n",
+            footer = {"  fabric key rotate token", "  fabric key rotate config", "  fabric key rotate authority"})
+    static final class RotateCommand extends ApiCommand {
+        @Parameters(
+                paramLabel = "KEY",
+                converter = SigningKeyConverter.class,
+                description = "Key to rotate: token (join tokens), config (netmaps) or authority (the CA).")
+        private SigningKeyType key = SigningKeyType.TOKEN;
+
+        @Override
+        public Integer call() throws IOException {
+            JsonNode row = client.call("POST", "/v1/signing-keys/" + key.text() + "/rotate", null);
+            printer.print(
+                    row,
+                    () -> "Published key " + row.path("newest").asInt()
+                            + "; it becomes active in a few seconds. See 'fabric key list'.\n");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "retire",
+            description = "Immediately stop trusting the old key of a rotation. With --yes, proceed even"
+                    + " if this locks out nodes that still have a certificate from the old CA.",
+            footerHeading = "%nExamples:%n",
+            footer = {"  fabric key retire token", "  fabric key retire authority --yes"})
+    static final class RetireCommand extends ApiCommand {
+        @Parameters(
+                paramLabel = "KEY",
+                converter = SigningKeyConverter.class,
+                description = "Key to retire: token (join tokens), config (netmaps) or authority (the CA).")
+        private SigningKeyType key = SigningKeyType.TOKEN;
+
+        @Mixin
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
+
+        @Override
+        public Integer call() throws IOException {
+            JsonNode current = client.list("/v1/signing-keys")
+                    .valueStream()
+                    .filter(row -> row.path("key").asString().equals(key.text()))
+                    .findFirst()
+                    .orElseThrow();
+            int oldest = current.path("oldest").asInt();
+            int outdatedNodes = oldest < current.path("used").asInt()
+                    ? current.path("behind").asInt(0)
+                    : 0;
+            if (outdatedNodes > 0 && !confirmation.isPreconfirmed()) {
+                throw new IOException(
+                        outdatedNodes + " node(s) may not have a certificate from the new CA and would have to rejoin;"
+                                + " wait until 'fabric key list' shows no outdated nodes, or rerun with --yes");
+            }
+            confirmation.require("Stop trusting everything signed by the old " + key.text() + " key?");
+            JsonNode row = client.call(
+                    "POST", "/v1/signing-keys/" + key.text() + "/retire", new ApiRequests.RetireKeyRequest(oldest));
+            printer.print(row, () -> "Only key " + row.path("used").asInt() + " is trusted now.\n");
+            return 0;
+        }
+    }
+
+    private static String table(JsonNode keys) {
+        Instant now = Instant.now();
+        TextTable table = new TextTable("KEY", "STATE", "ACTIVE", "OLDEST", "NEWEST", "SINCE", "OUTDATED NODES");
+        for (JsonNode key : keys) {
+            table.row(
+                    key.path("key").asString(),
+                    key.path("state").asString(),
+                    key.path("used").asInt(),
+                    key.path("oldest").asInt(),
+                    key.path("newest").asInt(),
+                    key.path("newest").asInt() == 1
+                            ? "-"
+                            : TimeFormat.formatRelative(key.path("since").asString(), now),
+                    key.path("behind").isInt() ? key.path("behind").asString() : "-");
+        }
+        return table.toString();
+    }
+}

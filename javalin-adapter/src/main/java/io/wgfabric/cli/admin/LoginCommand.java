@@ -1,0 +1,147 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.system.AtomicFiles;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.cli.output.OutputPrinter;
+import io.wgfabric.cli.output.Terminal;
+import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.cli.support.ContextStore;
+import io.wgfabric.cli.support.ManagerAddressOption;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.PinnedTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.wire.ApiResponses;
+import io.wgfabric.core.wire.ApiResponses.IdentityProviderInfo;
+import io.wgfabric.core.wire.ApiResponses.SignInOptions;
+import io.wgfabric.manager.devices.QrImage;
+import io.wgfabric.manager.oidc.OpenIdClient;
+import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.storage.OperatorFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Implements {@code fabric operator login}. It is not an {@code ApiCommand}, which a manager process could run, because
+ * it writes the user's files and waits for sign-in.
+ */
+@Command(
+        name = "login",
+        description = "Sign in through the cluster's identity provider. With an operator credential,"
+                + " print a one-time sign-in link for the web UI instead.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  fabric operator login --manager HOST --pin PIN    copy this from the web UI",
+            "  fabric operator login                             renew, or get a link",
+        })
+final class LoginCommand implements Callable<Integer> {
+    private static final Pattern PIN_PATTERN = Pattern.compile("(c-[0-9a-v]{13})\\.([0-9a-f]{64})");
+
+    @Mixin
+    private ClientOptions clientOptions = new ClientOptions();
+
+    @Mixin
+    private OutputPrinter printer = new OutputPrinter();
+
+    @Mixin
+    private ManagerAddressOption managerOption = new ManagerAddressOption();
+
+    @Option(
+            names = "--pin",
+            paramLabel = "PIN",
+            description =
+                    "Cluster ID and CA fingerprint, used to verify the manager. Shown on the web UI's sign-in page.")
+    private @Nullable String pin;
+
+    @Option(names = "--as", paramLabel = "NAME", description = "Name of the new context. Default: the cluster ID.")
+    private @Nullable String contextName;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (pin != null) {
+            signInWithPin(pin);
+            return 0;
+        }
+        Path file = clientOptions.operatorFile();
+        OperatorFile existing = file == null ? null : OperatorFile.read(file);
+        if (file == null || existing == null || existing.signIn() == null) {
+            printLink();
+        } else {
+            signIn(existing, fetchProvider(ManagerClients.anonymous(existing)), file);
+        }
+        return 0;
+    }
+
+    private void signInWithPin(String pinText) throws IOException, InterruptedException {
+        Matcher matcher = PIN_PATTERN.matcher(pinText);
+        if (!matcher.matches() || managerOption.addressStrings().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "invalid --pin or missing --manager; copy the command from the web UI's sign-in page");
+        }
+        ClusterId cluster = new ClusterId(matcher.group(1));
+        String context = contextName == null ? cluster.text() : contextName;
+        ContextStore contexts = ContextStore.forCurrentUser();
+        Path file = contexts.userCredentialFile(context);
+        PinnedTrustManager trust =
+                new PinnedTrustManager(cluster, Bytes.parseHex(matcher.group(2)), InstantSource.system());
+        IdentityProviderInfo provider =
+                fetchProvider(new ControlClient(TlsContexts.context(trust), managerOption.addressStrings(), null));
+        Bytes caCertificate = Certificates.encode(Objects.requireNonNull(trust.pinnedCa()));
+        signIn(new OperatorFile(cluster, managerOption.addressStrings(), caCertificate, ""), provider, file);
+        contexts.use(context);
+    }
+
+    private static IdentityProviderInfo fetchProvider(ControlClient client) throws IOException {
+        IdentityProviderInfo provider =
+                client.call("GET", "/v1/sign-in", null, SignInOptions.class).provider();
+        if (provider == null) {
+            throw new IOException(
+                    "this cluster has no identity provider; request an operator credential file from an admin");
+        }
+        return provider;
+    }
+
+    /** Signs the user in, and writes the credential file only after a manager has accepted the sign-in. */
+    private void signIn(OperatorFile base, IdentityProviderInfo provider, Path file)
+            throws IOException, InterruptedException {
+        OpenIdClient.Tokens tokens = OpenIdClient.discover(provider.issuer(), provider.client())
+                .signInDevice(
+                        provider.scopes(),
+                        (verificationUrl, code) -> printer.progress("Open " + verificationUrl
+                                + " in a browser and enter the code " + code + ". Waiting for sign-in."));
+        OperatorFile signedIn = new OperatorFile(
+                base.cluster(),
+                base.managers(),
+                base.authority(),
+                tokens.idToken(),
+                OperatorFile.OidcSession.of(
+                        provider.issuer(), provider.client(), tokens.refreshToken(), provider.recheckSeconds()));
+        ApiResponses.SessionInfo session =
+                ManagerClients.forOperator(signedIn).call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
+        AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));
+        printer.printValue(session, () -> "Signed in as " + session.name() + " with role " + session.access() + ".\n");
+    }
+
+    private void printLink() throws IOException {
+        JsonNode response = clientOptions.call("POST", "/v1/sign-in/links", null);
+        String link = response.path("link").asString();
+        printer.print(
+                response,
+                () -> (Terminal.isStdoutTty()
+                                ? QrImage.of(link).map(QrImage::text).orElse("")
+                                : "") + "This one-time link signs you in to the web UI. It expires at "
+                        + response.path("expires").asString() + ":\n\n    " + link + "\n");
+    }
+}

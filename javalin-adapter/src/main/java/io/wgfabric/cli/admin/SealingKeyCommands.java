@@ -1,0 +1,99 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.cli.support.PassphraseOptions;
+import io.wgfabric.manager.server.FabricServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+import tools.jackson.databind.JsonNode;
+
+/** Commands that manage the sealing key, which encrypts the cluster's secrets. */
+public final class SealingKeyCommands {
+    private SealingKeyCommands() {}
+
+    @Command(
+            name = "passphrase",
+            description = "Set, change or remove the passphrase of a stopped manager's sealing key.",
+            footerHeading = "%nExamples:%n",
+            footer = {
+                "  fabric server passphrase --new-passphrase-file FILE",
+                "  fabric server passphrase --passphrase-file OLD --new-passphrase-file NEW",
+                "  fabric server passphrase --passphrase-file OLD --remove",
+            })
+    public static final class PassphraseCommand implements Callable<Integer> {
+        @Spec
+        private @Nullable CommandSpec spec;
+
+        @Option(
+                names = "--data",
+                paramLabel = "DIR",
+                description = "Data directory of the manager (env FABRIC_DATA). Default: /var/lib/fabric.")
+        private @Nullable Path dataDir;
+
+        @Mixin
+        private PassphraseOptions current = new PassphraseOptions();
+
+        @ArgGroup(multiplicity = "1")
+        private PassphraseChange change = new PassphraseChange();
+
+        static final class PassphraseChange {
+            @Option(
+                    names = "--new-passphrase-file",
+                    paramLabel = "FILE",
+                    description = "File whose first line is the new passphrase.")
+            private @Nullable Path file;
+
+            @Option(
+                    names = "--remove",
+                    description = "Remove the passphrase. Only file permissions then protect the sealing key.")
+            @SuppressWarnings("UnusedVariable") // implied by the absence of a new passphrase file
+            private boolean remove;
+        }
+
+        @Override
+        public Integer call() throws IOException {
+            if (spec == null) {
+                throw new IllegalStateException("field was not injected by picocli");
+            }
+            Path directory = ClientOptions.resolveDataDir(dataDir);
+            Path file = change.file;
+            FabricServer.changePassphrase(directory, current, file == null ? null : PassphraseOptions.readFile(file));
+            spec.commandLine()
+                    .getOut()
+                    .println(
+                            file == null
+                                    ? "Removed the passphrase; only file permissions protect the sealing key now."
+                                    : "Locked the sealing key; 'fabric server run' now requires the passphrase.");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "rotate-sealing-key",
+            description =
+                    "Re-encrypt the cluster's secrets with a new sealing key that only the active managers receive.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric server rotate-sealing-key --context operator.json")
+    public static final class RotateCommand extends ApiCommand {
+        @Override
+        public Integer call() throws IOException {
+            JsonNode response = client.call("POST", "/v1/sealing-key/rotate", null);
+            printer.print(
+                    response,
+                    () -> "Re-encrypted the secrets with sealing key generation "
+                            + TableCells.text(response, "generation") + ", held by "
+                            + response.path("managers").size() + " managers.\n");
+            return 0;
+        }
+    }
+}

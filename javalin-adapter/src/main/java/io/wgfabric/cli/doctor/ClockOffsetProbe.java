@@ -1,0 +1,124 @@
+package io.wgfabric.cli.doctor;
+
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.Optional;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/** Measures a manager's clock offset, even when the skew is so large that other requests fail. */
+final class ClockOffsetProbe {
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    private final HttpClient client;
+    private final InstantSource clock;
+
+    /** @param trust decides which managers are trusted; validity periods are ignored */
+    ClockOffsetProbe(ClusterTrustManager trust, InstantSource clock) {
+        this.clock = clock;
+        client = HttpClient.newBuilder()
+                .sslContext(TlsContexts.context(new ExpiryIgnoringTrustManager(trust)))
+                .connectTimeout(TIMEOUT)
+                .build();
+    }
+
+    /**
+     * Returns how far a manager's clock is ahead of the local clock, to about a second. Blocks for a few seconds at
+     * most and sends no secrets.
+     *
+     * @return empty if the manager is unreachable, is not in the cluster or reports no time
+     */
+    Optional<Duration> offset(String manager) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("https://" + manager + "/healthz"))
+                .timeout(TIMEOUT)
+                .build();
+        Instant sentAt = clock.instant();
+        try {
+            HttpResponse<Void> response = client.send(request, BodyHandlers.discarding());
+            Instant receivedAt = clock.instant();
+            return response.headers().firstValue("Date").map(header -> offset(header, sentAt, receivedAt));
+        } catch (IOException | DateTimeException e) {
+            return Optional.empty();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Computes the clock offset at the midpoint of the round trip. The {@code Date} header is truncated to seconds, so
+     * half a second is added.
+     */
+    static Duration offset(String date, Instant sentAt, Instant receivedAt) {
+        Instant remoteTime =
+                ZonedDateTime.parse(date, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant();
+        Instant midpoint = sentAt.plus(Duration.between(sentAt, receivedAt).dividedBy(2));
+        return Duration.between(midpoint, remoteTime.plusMillis(500));
+    }
+
+    /**
+     * Trusts a manager of the cluster even if its certificate is expired or not yet valid, because either clock may be
+     * wrong.
+     */
+    private static final class ExpiryIgnoringTrustManager extends X509ExtendedTrustManager {
+        private final ClusterTrustManager trust;
+
+        ExpiryIgnoringTrustManager(ClusterTrustManager trust) {
+            this.trust = trust;
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
+            var unused = trust.verifyIgnoringValidity(chain);
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
+                throws CertificateException {
+            checkServerTrusted(chain, authType);
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+                throws CertificateException {
+            checkServerTrusted(chain, authType);
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
+            throw new CertificateException("this trust manager does not verify client certificates");
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
+                throws CertificateException {
+            checkClientTrusted(chain, authType);
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+                throws CertificateException {
+            checkClientTrusted(chain, authType);
+        }
+
+        @Override
+        public X509Certificate[] getAcceptedIssuers() {
+            return trust.getAcceptedIssuers();
+        }
+    }
+}

@@ -1,0 +1,310 @@
+package io.wgfabric.cli.doctor;
+
+import io.wgfabric.agent.LocalStatus;
+import io.wgfabric.agent.NodeClientFactory;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
+import io.wgfabric.cli.doctor.NodeChecks.InterfaceState;
+import io.wgfabric.cli.doctor.NodeChecks.PortOwner;
+import io.wgfabric.cli.doctor.NodeChecks.UnderlayPath;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.CertificateRenewalPolicy;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.manager.server.ConnectivityProbe;
+import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.storage.HostPort;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Runs read-only diagnostics on this host, its node and the managers that it knows. A run takes a few seconds. */
+public final class Doctor {
+    private static final int MAX_MTU_PATHS = 3;
+
+    private final InstantSource clock;
+    private final List<Finding> findings = new ArrayList<>();
+
+    private Doctor(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    /**
+     * Runs all applicable checks.
+     *
+     * @param dataDir the data directory, which may contain a node
+     * @param operatorFile an operator credential file; with one and no node, this host is a workstation and host checks
+     *     are skipped
+     * @param preferOperator whether to query the managers with that credential even if there is a node
+     */
+    public static List<Finding> diagnose(
+            Path dataDir, @Nullable Path operatorFile, boolean preferOperator, InstantSource clock) {
+        Doctor doctor = new Doctor(clock);
+        doctor.diagnose(dataDir, operatorFile, preferOperator);
+        return List.copyOf(doctor.findings);
+    }
+
+    private void diagnose(Path dataDir, @Nullable Path operatorFile, boolean preferOperator) {
+        NodeInstallation installation;
+        try {
+            installation = NodeInstallation.load(dataDir);
+        } catch (IOException | RuntimeException e) {
+            add(Finding.failed("data", "cannot read " + dataDir, String.valueOf(e.getMessage())));
+            installation = new NodeInstallation(dataDir, null, null);
+        }
+        if (installation.node() != null || operatorFile == null) {
+            checkHost(installation);
+        }
+        if (installation.node() == null && operatorFile == null) {
+            checkDefaultPorts();
+        }
+        if (installation.node() != null) {
+            checkNode(installation, installation.node());
+        }
+        try {
+            ManagerClients.ClientWithTrust connection =
+                    operatorFile != null && (preferOperator || installation.node() == null)
+                            ? ManagerClients.forOperatorWithTrust(operatorFile)
+                            : connect(installation);
+            if (connection != null) {
+                checkManagers(installation, connection);
+            }
+        } catch (IOException | CryptoException e) {
+            add(Finding.failed("manager", "cannot query any manager", String.valueOf(e.getMessage())));
+        }
+    }
+
+    private void add(Finding finding) {
+        findings.add(finding);
+    }
+
+    private static ManagerClients.@Nullable ClientWithTrust connect(NodeInstallation installation) throws IOException {
+        NodeStore node = installation.node();
+        if (node == null) {
+            return null;
+        }
+        return installation.settings() == null
+                ? new ManagerClients.ClientWithTrust(NodeClientFactory.of(node), NodeClientFactory.trustManager(node))
+                : ManagerClients.forDataDirectoryWithTrust(installation.dataDir());
+    }
+
+    private void checkHost(NodeInstallation installation) {
+        add(HostChecks.checkPrivileges(HostProbe.privileges(), installation.hasTunnel()));
+        if (installation.hasTunnel()) {
+            WireGuardBackends.HostCapabilities capabilities =
+                    WireGuardBackends.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
+            findings.addAll(HostChecks.checkPrograms(capabilities));
+            if (!capabilities.hasKernelSupport()) {
+                add(HostChecks.checkInotify(
+                        HostProbe.availableInotifyInstances(HostChecks.REQUIRED_INOTIFY_INSTANCES)));
+            }
+        }
+        try {
+            add(HostChecks.checkDisk(installation.dataDir(), HostProbe.freeBytes(installation.dataDir())));
+            if (installation.node() != null) {
+                findings.addAll(HostChecks.checkPermissions(HostProbe.fileModes(installation.privatePaths())));
+            }
+        } catch (IOException e) {
+            add(Finding.failed("disk", "cannot inspect " + installation.dataDir(), String.valueOf(e.getMessage())));
+        }
+    }
+
+    /** Checks the ports that a new node would use. */
+    private void checkDefaultPorts() {
+        checkUdpPort(ServerSettings.DEFAULT_WIREGUARD_PORT, "--wireguard-port");
+        checkUdpPort(ServerSettings.DEFAULT_WIREGUARD_PORT + 1, "--spare-port");
+        checkTcpPort(ServerSettings.DEFAULT_PORT, "--port");
+        checkTcpPort(ServerSettings.DEFAULT_REPLICATION_PORT, "--replication-port");
+    }
+
+    private void checkUdpPort(int port, String option) {
+        add(NodeChecks.checkPortAvailable(port + "/udp", option, HostProbe.isUdpPortInUse(port)));
+    }
+
+    private void checkTcpPort(int port, String option) {
+        add(NodeChecks.checkPortAvailable(port + "/tcp", option, HostProbe.isTcpPortInUse(port)));
+    }
+
+    private void checkNode(NodeInstallation installation, NodeStore node) {
+        try {
+            X509Certificate certificate = node.certificate();
+            Instant now = clock.instant();
+            add(NodeChecks.checkCertificate(
+                    certificate.getNotBefore().toInstant(),
+                    certificate.getNotAfter().toInstant(),
+                    now,
+                    CertificateRenewalPolicy.isNotYetValid(certificate, now) ? clockOffset(installation) : null,
+                    installation.startCommand()));
+            NodeStore.Identity identity = node.identity();
+            ServerSettings settings = installation.settings();
+            if (settings != null) {
+                checkManagerPorts(settings, installation);
+            }
+            if (identity.interfaceName() != null && node.netmap().isPresent()) {
+                String name = identity.interfaceName();
+                int port = settings == null ? identity.mainPort() : settings.wireguardPort();
+                add(NodeChecks.checkInterface(
+                        new InterfaceState(name, HostProbe.hasInterface(name), port, HostProbe.isUdpPortInUse(port)),
+                        installation.startCommand()));
+                checkRouting(node, identity, installation.startCommand());
+            }
+        } catch (IOException | RuntimeException e) {
+            add(Finding.failed("node", "cannot read the node's files", String.valueOf(e.getMessage())));
+        }
+    }
+
+    /**
+     * Returns how far the first responding manager's clock is ahead of the local clock, or null if none reports its
+     * time.
+     */
+    private @Nullable Duration clockOffset(NodeInstallation installation) throws IOException {
+        ManagerClients.ClientWithTrust connection = connect(installation);
+        if (connection == null) {
+            return null;
+        }
+        ClockOffsetProbe clocks = new ClockOffsetProbe(connection.trust(), clock);
+        return connection.client().managers().stream()
+                .flatMap(manager -> clocks.offset(manager).stream())
+                .findFirst()
+                .orElse(null);
+    }
+
+    private void checkManagerPorts(ServerSettings settings, NodeInstallation installation) throws IOException {
+        HostPort api = settings.localAddress();
+        boolean apiServing = ConnectivityProbe.acceptsTcp(api) && isThisCluster(installation, api);
+        PortOwner apiOwner = apiServing
+                ? PortOwner.THIS_MANAGER
+                : ConnectivityProbe.acceptsTcp(api) ? PortOwner.OTHER_PROCESS : PortOwner.NONE;
+        add(NodeChecks.checkListener(settings.port(), "--port", apiOwner));
+        boolean replicationOpen = ConnectivityProbe.acceptsTcp(new HostPort(api.host(), settings.replicationPort()));
+        // A manager opens and closes both ports together.
+        PortOwner replicationOwner =
+                !replicationOpen ? PortOwner.NONE : apiServing ? PortOwner.THIS_MANAGER : PortOwner.OTHER_PROCESS;
+        add(NodeChecks.checkListener(settings.replicationPort(), "--replication-port", replicationOwner));
+        for (String address : ManagerClients.otherReplicationAddresses(installation.dataDir())) {
+            boolean reachable =
+                    ConnectivityProbe.acceptsTcp(HostPort.parse(address, ServerSettings.DEFAULT_REPLICATION_PORT));
+            add(NodeChecks.checkReplication(address, reachable));
+        }
+    }
+
+    private boolean isThisCluster(NodeInstallation installation, HostPort api) throws IOException {
+        return new ClockOffsetProbe(
+                        ManagerClients.forDataDirectoryWithTrust(installation.dataDir())
+                                .trust(),
+                        clock)
+                .offset(api.toString())
+                .isPresent();
+    }
+
+    private void checkManagers(NodeInstallation installation, ManagerClients.ClientWithTrust connection)
+            throws IOException {
+        List<ManagerReport> reports = new ManagerProbe(connection.client(), connection.trust(), clock).probeAll();
+        for (ManagerReport report : reports) {
+            boolean unreachable =
+                    report.error() != null && report.error().slug().equals("unreachable");
+            Optional<String> tunnel = unreachable
+                    ? HostProbe.vpnInterfaceFor(HostPort.parse(report.address(), ServerSettings.DEFAULT_PORT)
+                            .host())
+                    : Optional.empty();
+            add(tunnel.map(link -> ManagerChecks.unreachableThroughVpn(report, link))
+                    .orElseGet(() -> ManagerChecks.checkReachability(report)));
+            if (report.status() != null || report.clockOffset() != null) {
+                add(ManagerChecks.checkClock(report));
+            }
+        }
+        findings.addAll(ManagerChecks.checkClusterTime(reports));
+        findings.addAll(ManagerChecks.checkState(reports));
+        findings.addAll(ManagerChecks.checkVersions(reports));
+        NodeStore node = installation.node();
+        if (node == null) {
+            return;
+        }
+        NodeStore.Identity identity = node.identity();
+        if (reports.stream().anyMatch(report -> report.status() != null)) {
+            checkNodeStatus(installation, identity, connection.client());
+        }
+        if (identity.interfaceName() != null) {
+            checkNeighborLimits(reports);
+            checkPathMtus(identity.interfaceName(), reports);
+        }
+    }
+
+    private void checkRouting(NodeStore node, NodeStore.Identity identity, String startCommand) {
+        try {
+            Netmap netmap = LocalStatus.netmap(node, identity);
+            add(NodeChecks.checkRouting(
+                    String.valueOf(identity.interfaceName()),
+                    LocalStatus.findRouteLeak(netmap, identity.node()).orElse(null)));
+            GatewaySettings gateways = netmap.gateways();
+            if (gateways != null
+                    && netmap.member(identity.node())
+                            .filter(Netmap.Member::isGateway)
+                            .isPresent()) {
+                String name = WireGuardBackends.deviceInterface(String.valueOf(identity.interfaceName()));
+                add(NodeChecks.checkInterface(
+                        new InterfaceState(
+                                name,
+                                HostProbe.hasInterface(name),
+                                gateways.port(),
+                                HostProbe.isUdpPortInUse(gateways.port())),
+                        startCommand));
+            }
+            if (netmap.member(identity.node()).map(Netmap.Member::routes).isPresent()) {
+                HostProbe.offloadFeatures()
+                        .forEach((link, features) -> findings.addAll(HostChecks.checkOffloads(link, features)));
+            }
+            LocalStatus.firewallConflicts(netmap, identity)
+                    .forEach(conflict -> add(NodeChecks.firewallFinding(conflict)));
+        } catch (IOException e) {
+            add(Finding.failed("way", "this node has no netmap", String.valueOf(e.getMessage())));
+        }
+    }
+
+    private void checkNeighborLimits(List<ManagerReport> reports) {
+        int nodes = reports.stream()
+                .map(ManagerReport::status)
+                .filter(Objects::nonNull)
+                .mapToInt(status -> status.at("/nodes/total").asInt())
+                .max()
+                .orElse(0);
+        findings.addAll(HostChecks.checkNeighborLimits(nodes, HostProbe.neighborLimits()));
+    }
+
+    private void checkNodeStatus(NodeInstallation installation, NodeStore.Identity identity, ControlClient client) {
+        try {
+            String body = client.call("GET", "/v1/nodes/" + identity.node(), null, String.class);
+            add(ManagerChecks.checkNodeStatus(Json.mapper().readTree(body), installation.startCommand()));
+        } catch (ControlException e) {
+            add(Finding.failed(
+                    "node", "cannot get this node's status from the managers", String.valueOf(e.getMessage())));
+        }
+    }
+
+    private void checkPathMtus(String interfaceName, List<ManagerReport> reports) {
+        List<UnderlayPath> underlays = reports.stream()
+                .map(report -> HostPort.parse(report.address(), ServerSettings.DEFAULT_PORT)
+                        .host())
+                .distinct()
+                .flatMap(host -> HostProbe.underlayPath(interfaceName, host).stream())
+                .limit(MAX_MTU_PATHS)
+                .toList();
+        for (UnderlayPath underlay : underlays) {
+            add(NodeChecks.checkMtu(
+                    underlay, underlay.maxPacketSize() > underlay.linkMtu() ? null : HostProbe.probeMtu(underlay)));
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package io.wgfabric.cli.doctor;
+
+import io.wgfabric.cli.doctor.Finding.Severity;
+import io.wgfabric.cli.output.AnsiColor;
+import io.wgfabric.cli.output.OutputPrinter;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.support.ClientOptions;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+
+/** Implements {@code fabric doctor}, which runs diagnostics and prints the findings. */
+@Command(
+        name = "doctor",
+        description = "Diagnose this host, its node and the managers that it knows, and suggest fixes. Changes"
+                + " nothing. Exits with status 1 if a check fails; warnings do not count.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  fabric doctor                          works before joining, too",
+            "  fabric doctor --data /srv/fabric -o json",
+            "  fabric doctor web-1 db-1               check connectivity between two nodes",
+            "  fabric doctor --context operator.json  check managers from a workstation",
+        })
+public final class DoctorCommand implements Callable<Integer> {
+    private static final int MAX_WIDTH = 80;
+
+    @Mixin
+    private ClientOptions client = new ClientOptions();
+
+    @Mixin
+    private OutputPrinter printer = new OutputPrinter();
+
+    @Parameters(
+            arity = "0..2",
+            paramLabel = "NODE",
+            description = "Two node names or IDs. Checks only the connectivity between them.")
+    private List<String> pair = List.of();
+
+    @Override
+    public Integer call() throws IOException {
+        if (pair.size() == 1) {
+            throw new IOException("specify two nodes: fabric doctor " + pair.get(0) + " OTHER");
+        }
+        List<Finding> findings = pair.isEmpty()
+                ? Doctor.diagnose(
+                        client.dataDir(), client.operatorFile(), client.hasExplicitContext(), InstantSource.system())
+                : PairChecks.diagnose(fetchNode(pair.get(0)), fetchNode(pair.get(1)));
+        printer.print(toJson(findings), () -> format(findings));
+        return findings.stream().anyMatch(finding -> finding.severity() == Severity.FAILED) ? 1 : 0;
+    }
+
+    private PairChecks.PairMember fetchNode(String node) throws IOException {
+        String path = "/v1/nodes/" + ClientOptions.encode(node);
+        return new PairChecks.PairMember(client.call("GET", path, null), client.list(path + "/pairs"));
+    }
+
+    private static ArrayNode toJson(List<Finding> findings) {
+        ArrayNode rows = JsonNodeFactory.instance.arrayNode();
+        for (Finding finding : findings) {
+            rows.addObject()
+                    .put("check", finding.check())
+                    .put("result", finding.severity().label().toLowerCase(Locale.ROOT))
+                    .put("found", finding.message())
+                    .put("mend", finding.remedy());
+        }
+        return rows;
+    }
+
+    public static String format(List<Finding> findings) {
+        TextTable table = new TextTable("CHECK", "RESULT", "DETAILS").withMaxWidth(MAX_WIDTH);
+        // Checks run from the host outward, so the first failure is the likely cause of the others.
+        Comparator<Finding> worstFirst = Comparator.comparing(Finding::severity).reversed();
+        for (Finding finding : findings.stream().sorted(worstFirst).toList()) {
+            table.row(
+                    finding.check(),
+                    switch (finding.severity()) {
+                        case OK -> AnsiColor.GREEN.of(finding.severity().label());
+                        case WARNING -> AnsiColor.YELLOW.of(finding.severity().label());
+                        case FAILED -> AnsiColor.RED.of(finding.severity().label());
+                    },
+                    finding.summary());
+        }
+        long failures = count(findings, Severity.FAILED);
+        long warnings = count(findings, Severity.WARNING);
+        String summary =
+                failures + warnings == 0 ? "No problems found." : failures + " failed, " + warnings + " with warnings.";
+        return table + "\n" + summary + "\n";
+    }
+
+    private static long count(List<Finding> findings, Severity result) {
+        return findings.stream().filter(finding -> finding.severity() == result).count();
+    }
+}

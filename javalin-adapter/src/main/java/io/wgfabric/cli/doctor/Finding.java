@@ -1,0 +1,46 @@
+package io.wgfabric.cli.doctor;
+
+/**
+ * The result of one diagnostic check.
+ *
+ * @param check the short name of the check
+ * @param message a one-line description of the result
+ * @param remedy the suggested fix; empty if none is needed
+ */
+public record Finding(String check, Severity severity, String message, String remedy) {
+
+    /** The severity of a finding. */
+    public enum Severity {
+        OK("ok"),
+        /** Working now, but may fail soon. */
+        WARNING("warn"),
+        FAILED("FAILED");
+
+        private final String label;
+
+        Severity(String label) {
+            this.label = label;
+        }
+
+        public String label() {
+            return label;
+        }
+    }
+
+    static Finding ok(String check, String message) {
+        return new Finding(check, Severity.OK, message, "");
+    }
+
+    static Finding warning(String check, String message, String remedy) {
+        return new Finding(check, Severity.WARNING, message, remedy);
+    }
+
+    static Finding failed(String check, String message, String remedy) {
+        return new Finding(check, Severity.FAILED, message, remedy);
+    }
+
+    /** Returns the message and the remedy as one line. */
+    public String summary() {
+        return remedy.isEmpty() ? message : message + ": " + remedy;
+    }
+}

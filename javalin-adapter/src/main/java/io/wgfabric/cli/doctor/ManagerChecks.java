@@ -1,0 +1,304 @@
+package io.wgfabric.cli.doctor;
+
+import static io.wgfabric.cli.doctor.Finding.failed;
+import static io.wgfabric.cli.doctor.Finding.ok;
+import static io.wgfabric.cli.doctor.Finding.warning;
+
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.core.presence.ClusterClock;
+import io.wgfabric.core.wire.NodeInfo;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
+
+/**
+ * Diagnostic checks of the managers' responses, individually and against each other. All methods are pure functions.
+ */
+final class ManagerChecks {
+    /** The clock skew at which a token may be rejected too early. */
+    static final Duration CLOCK_SKEW_WARNING = Duration.ofSeconds(30);
+
+    /** The clock skew at which a new certificate is not yet valid. */
+    static final Duration CLOCK_SKEW_LIMIT = Duration.ofMinutes(5);
+
+    private static final String STATE_CHECK = "state";
+    private static final int DIGEST_PREFIX_LENGTH = 12;
+
+    private ManagerChecks() {}
+
+    /**
+     * The result of probing one manager.
+     *
+     * @param address the address that was queried, as {@code HOST:PORT}
+     * @param clockOffset how far its clock is ahead of the local clock, negative if behind; null if unknown
+     * @param status its response to {@code /v1/status}; null if there was none
+     * @param error why there is no status
+     */
+    record ManagerReport(
+            String address,
+            @Nullable Duration clockOffset,
+            @Nullable JsonNode status,
+            @Nullable ControlException error) {
+
+        String name() {
+            String name = status == null ? "" : status.at("/manager/name").asString("");
+            return name.isEmpty() ? address : name;
+        }
+
+        StateVersion stateVersion() {
+            return status == null
+                    ? new StateVersion(0, 0)
+                    : new StateVersion(
+                            status.path("epoch").asLong(),
+                            status.path("revision").asLong());
+        }
+
+        String digest() {
+            return status == null ? "" : status.path("digest").asString("");
+        }
+
+        /** Returns the state version at which the digest was computed. */
+        StateVersion digestVersion() {
+            return status == null
+                    ? new StateVersion(0, 0)
+                    : new StateVersion(
+                            stateVersion().epoch(),
+                            status.path("digestRevision").asLong(stateVersion().revision()));
+        }
+    }
+
+    /** An epoch and a revision. The greater version is newer. */
+    record StateVersion(long epoch, long revision) implements Comparable<StateVersion> {
+        @Override
+        public int compareTo(StateVersion other) {
+            int byEpoch = Long.compare(epoch, other.epoch);
+            return byEpoch == 0 ? Long.compare(revision, other.revision) : byEpoch;
+        }
+    }
+
+    static Finding checkReachability(ManagerReport report) {
+        ControlException error = report.error();
+        if (error == null) {
+            return ok("manager", report.name() + " is reachable at " + report.address());
+        }
+        if (error.isRejection()) {
+            return failed("manager", report.address() + " rejected the request", String.valueOf(error.getMessage()));
+        }
+        if (error.slug().equals("untrusted") && report.clockOffset() != null) {
+            // A manager that reported its time has proved that it belongs to the cluster.
+            if (report.clockOffset().abs().compareTo(CLOCK_SKEW_LIMIT) < 0) {
+                return failed(
+                        "manager",
+                        "the certificate of " + report.address()
+                                + " is expired or not yet valid, although its clock is correct",
+                        "restart that manager to renew it");
+            }
+            return failed(
+                    "manager",
+                    "the certificate of " + report.address()
+                            + " is expired or not yet valid according to the local clock",
+                    "correct the clock");
+        }
+        if (error.slug().equals("untrusted")) {
+            return failed(
+                    "manager",
+                    "cannot verify that " + report.address() + " belongs to this cluster",
+                    "check which process is using that port (" + error.getMessage() + ")");
+        }
+        return failed(
+                "manager",
+                "no response from " + report.address(),
+                "start the manager, open the port, or remove it with 'fabric node remove'");
+    }
+
+    static Finding checkClock(ManagerReport report) {
+        Duration clockOffset = report.clockOffset();
+        if (clockOffset == null) {
+            return warning(
+                    "clock", report.name() + " did not report its time", "compare the clocks manually with 'date'");
+        }
+        Duration skew = clockOffset.abs();
+        if (skew.compareTo(CLOCK_SKEW_WARNING) < 0) {
+            return ok("clock", "in sync with " + report.name());
+        }
+        String message = "this host's clock is " + formatSkew(skew)
+                + (clockOffset.isNegative() ? " ahead of " : " behind ") + report.name();
+        return skew.compareTo(CLOCK_SKEW_LIMIT) < 0
+                ? warning(
+                        "clock",
+                        message,
+                        "sync both with NTP before the skew reaches 5 minutes and certificates are rejected")
+                : failed(
+                        "clock",
+                        message,
+                        "sync both with NTP; certificates are rejected at a skew of 5 minutes or more");
+    }
+
+    /** Checks the managers' clocks against each other and against the cluster time. */
+    static List<Finding> checkClusterTime(List<ManagerReport> reports) {
+        List<Finding> findings = new ArrayList<>();
+        Duration clusterLead = Duration.ZERO;
+        for (ManagerReport report : reports) {
+            JsonNode time = report.status() == null
+                    ? MissingNode.getInstance()
+                    : report.status().path("time");
+            Duration offset = Duration.ofMillis(time.path("offsetMillis").asLong(0));
+            if (offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
+                findings.add(failed(
+                        "clock",
+                        "the clock of " + report.name() + " is " + formatSkew(offset.abs())
+                                + (offset.isNegative() ? " behind" : " ahead of") + " the other managers",
+                        "sync it with NTP"));
+            }
+            if (time.has("agreed")) {
+                Duration lead = Duration.between(
+                        Instant.parse(time.path("agreed").asString()),
+                        Instant.parse(time.path("state").asString()));
+                clusterLead = lead.compareTo(clusterLead) > 0 ? lead : clusterLead;
+            }
+        }
+        if (clusterLead.compareTo(ClusterClock.MAX_SKEW) > 0) {
+            findings.add(failed(
+                    "time",
+                    "the cluster time is " + formatSkew(clusterLead)
+                            + " ahead of the managers' clocks, so nothing expires",
+                    "if the clocks are correct, run 'fabric time set'"));
+        }
+        return findings;
+    }
+
+    /** Warns if the managers run different software versions, which indicates an unfinished upgrade. */
+    static List<Finding> checkVersions(List<ManagerReport> reports) {
+        SortedMap<String, List<String>> byVersion = reports.stream()
+                .filter(report -> report.status() != null)
+                .collect(Collectors.groupingBy(
+                        ManagerChecks::version,
+                        TreeMap::new,
+                        Collectors.mapping(ManagerReport::name, Collectors.toList())));
+        if (byVersion.size() < 2) {
+            return List.of();
+        }
+        String summary = byVersion.entrySet().stream()
+                .map(group -> String.join(", ", group.getValue()) + " on " + group.getKey())
+                .collect(Collectors.joining("; "));
+        return List.of(warning("version", "the managers run different versions: " + summary, "finish the upgrade"));
+    }
+
+    private static String version(ManagerReport report) {
+        return report.status() == null ? "" : report.status().path("version").asString("");
+    }
+
+    private static String formatSkew(Duration skew) {
+        long seconds = skew.toSeconds();
+        return seconds < 600 ? seconds + " s" : seconds < 36_000 ? seconds / 60 + " min" : seconds / 3_600 + " h";
+    }
+
+    /** Checks that the responding managers have a leader and agree on the state. */
+    static List<Finding> checkState(List<ManagerReport> reports) {
+        List<ManagerReport> responding =
+                reports.stream().filter(report -> report.status() != null).toList();
+        if (responding.isEmpty()) {
+            return List.of();
+        }
+        List<Finding> findings = new ArrayList<>();
+        if (responding.stream().noneMatch(report -> knowsLeader(report.status()))) {
+            findings.add(failed(
+                    STATE_CHECK,
+                    "the cluster has no leader and cannot commit changes",
+                    "start enough managers for a quorum and open 7800/tcp between them"));
+        }
+        findings.addAll(checkDigests(responding));
+        return findings;
+    }
+
+    private static boolean knowsLeader(@Nullable JsonNode status) {
+        return status != null && status.path("leader").isObject();
+    }
+
+    private static List<Finding> checkDigests(List<ManagerReport> responding) {
+        SortedMap<StateVersion, List<ManagerReport>> byStateVersion =
+                groupBy(ManagerReport::stateVersion, responding.stream());
+        List<Finding> findings = new ArrayList<>();
+        SortedMap<StateVersion, List<ManagerReport>> comparable = groupBy(
+                ManagerReport::digestVersion,
+                responding.stream().filter(report -> !report.digest().isEmpty()));
+        for (Map.Entry<StateVersion, List<ManagerReport>> group : comparable.entrySet()) {
+            if (group.getValue().stream().map(ManagerReport::digest).distinct().count() > 1) {
+                String digests = group.getValue().stream()
+                        .map(report -> report.name() + " has " + abbreviate(report.digest()))
+                        .collect(Collectors.joining(", "));
+                findings.add(failed(
+                        STATE_CHECK,
+                        "state digests differ at revision " + group.getKey().revision() + " (" + digests + ")",
+                        "replace the diverged manager (see docs/RUNBOOK.md)"));
+            }
+        }
+        StateVersion newest = byStateVersion.lastKey();
+        for (Map.Entry<StateVersion, List<ManagerReport>> group :
+                byStateVersion.headMap(newest).entrySet()) {
+            String names = group.getValue().stream().map(ManagerReport::name).collect(Collectors.joining(", "));
+            findings.add(warning(
+                    STATE_CHECK,
+                    names + " is lagging at revision " + group.getKey().revision() + " of " + newest.revision(),
+                    "wait, and restart it if it does not catch up"));
+        }
+        if (findings.isEmpty()) {
+            int count = responding.size();
+            findings.add(ok(
+                    STATE_CHECK,
+                    "revision " + newest.revision() + ", digest "
+                            + abbreviate(responding.get(0).digest())
+                            + (count == 1 ? " on 1 manager" : " on " + count + " managers")));
+        }
+        return findings;
+    }
+
+    private static SortedMap<StateVersion, List<ManagerReport>> groupBy(
+            Function<ManagerReport, StateVersion> classifier, Stream<ManagerReport> reports) {
+        return reports.collect(Collectors.groupingBy(classifier, TreeMap::new, Collectors.toList()));
+    }
+
+    private static String abbreviate(String digest) {
+        return digest.length() > DIGEST_PREFIX_LENGTH ? digest.substring(0, DIGEST_PREFIX_LENGTH) : digest;
+    }
+
+    /**
+     * Checks the status that the managers report for the local node.
+     *
+     * @param row the node's API representation
+     * @param startCommand the command that starts the node
+     */
+    static Finding checkNodeStatus(JsonNode row, String startCommand) {
+        String name = row.path("name").asString("");
+        String cause = row.path("cause").asString("");
+        return switch (row.path("status").asString("")) {
+            case "online" ->
+                cause.startsWith(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
+                        ? failed("node", name + " " + cause.split(": ", 2)[0], cause.split(": ", 2)[1])
+                        : ok("node", name + " is online");
+            case "pending" -> warning("node", name + " is pending approval", "fabric node approve " + name);
+            case "quarantined" ->
+                failed("node", name + " is quarantined: " + cause, "once resolved, run: fabric node release " + name);
+            case "suspect" -> warning("node", name + " has missed recent heartbeats", "check its log");
+            default -> failed("node", "the managers receive no heartbeats from " + name, "start it: " + startCommand);
+        };
+    }
+
+    /** Reports an unreachable manager whose traffic this host routes into a VPN tunnel. */
+    static Finding unreachableThroughVpn(ManagerReport report, String tunnel) {
+        return failed(
+                "manager",
+                "no response from " + report.address() + ", which is routed through the tunnel " + tunnel,
+                "allow this traffic in that VPN, or exclude the managers' addresses from it");
+    }
+}

@@ -1,0 +1,60 @@
+package io.wgfabric.cli.doctor;
+
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A data directory and the node installed in it.
+ *
+ * @param node null if there is none
+ * @param settings the manager's settings; null for a peer
+ */
+record NodeInstallation(
+        Path dataDir, @Nullable NodeStore node, @Nullable ServerSettings settings) {
+
+    /** @throws IOException if the directory cannot be read; the message suggests a fix */
+    static NodeInstallation load(Path dataDir) throws IOException {
+        if (Files.isDirectory(dataDir) && !Files.isExecutable(dataDir)) {
+            throw new IOException("permission denied for " + dataDir + "; run as root or as its owner");
+        }
+        if (Files.exists(dataDir.resolve("settings.json"))) {
+            return new NodeInstallation(dataDir, ManagerClients.nodeStore(dataDir), FabricServer.settings(dataDir));
+        }
+        NodeStore store = new NodeStore(dataDir);
+        return new NodeInstallation(dataDir, store.hasJoined() ? store : null, null);
+    }
+
+    /** Returns whether the node has a WireGuard interface, or would have one. */
+    boolean hasTunnel() {
+        return settings == null || settings.tunnel();
+    }
+
+    /** Returns the command that starts the node. */
+    String startCommand() {
+        return "fabric " + (settings == null ? "peer run" : "server run") + " --data " + dataDir;
+    }
+
+    /** Returns the files and directories that must be accessible only to their owner. */
+    List<Path> privatePaths() {
+        List<Path> paths = new ArrayList<>();
+        if (node == null) {
+            return paths;
+        }
+        paths.add(dataDir);
+        if (settings != null) {
+            paths.add(node.directory());
+            paths.addAll(ManagerClients.secretFiles(dataDir, settings));
+        } else {
+            paths.addAll(node.secretFiles());
+        }
+        return paths;
+    }
+}

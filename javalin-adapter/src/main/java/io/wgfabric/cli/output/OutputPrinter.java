@@ -1,0 +1,92 @@
+package io.wgfabric.cli.output;
+
+import io.wgfabric.core.codec.Json;
+import java.io.PrintWriter;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+import tools.jackson.databind.JsonNode;
+
+/** Prints a command's result as a table, JSON or YAML, according to {@code --output}. */
+public final class OutputPrinter {
+    @Spec(Spec.Target.MIXEE)
+    private @Nullable CommandSpec spec;
+
+    @Option(
+            names = {"-o", "--output"},
+            paramLabel = "FORMAT",
+            defaultValue = "table",
+            description = "Output format: ${COMPLETION-CANDIDATES}. 'wide' adds"
+                    + " columns where available. Default: table.",
+            completionCandidates = FormatCandidates.class)
+    private OutputFormat format = OutputFormat.TABLE;
+
+    /** The format names, for help and shell completion. */
+    static final class FormatCandidates implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return List.of("table", "wide", "json", "yaml").iterator();
+        }
+    }
+
+    /** @param table supplies the human-readable text; called only if it is printed */
+    public void print(JsonNode value, Supplier<String> table) {
+        PrintWriter out = out();
+        out.print(render(value, table));
+        out.flush();
+    }
+
+    /** Prints a value, converting it to JSON only for machine-readable formats. */
+    public void printValue(Object value, Supplier<String> table) {
+        PrintWriter out = out();
+        out.print(isTable() ? table.get() : render(Json.mapper().valueToTree(value), table));
+        out.flush();
+    }
+
+    String render(JsonNode value, Supplier<String> table) {
+        return switch (format) {
+            case TABLE, WIDE -> table.get();
+            case JSON -> Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(value) + "\n";
+            case YAML -> YamlCodec.format(value);
+        };
+    }
+
+    /** Returns whether the output format is human-readable. */
+    public boolean isTable() {
+        return format == OutputFormat.TABLE || format == OutputFormat.WIDE;
+    }
+
+    /** Prints a note to standard error in table mode only, keeping it out of redirected output. */
+    public void note(String line) {
+        if (isTable()) {
+            progress(line);
+        }
+    }
+
+    /** Prints a message to standard error in every output format. */
+    public void progress(String line) {
+        if (spec != null) {
+            spec.commandLine().getErr().println(line);
+            spec.commandLine().getErr().flush();
+        }
+    }
+
+    public boolean isWide() {
+        return format == OutputFormat.WIDE;
+    }
+
+    public boolean isJson() {
+        return format == OutputFormat.JSON;
+    }
+
+    public PrintWriter out() {
+        if (spec == null) {
+            throw new IllegalStateException("field was not injected by picocli");
+        }
+        return spec.commandLine().getOut();
+    }
+}

@@ -1,0 +1,107 @@
+package io.wgfabric.cli.output;
+
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.core.codec.Json;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.function.Function;
+import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The {@code --watch} option, which polls the managers and reprints the response whenever it changes. On a terminal the
+ * output is redrawn; elsewhere it is appended.
+ */
+public final class WatchOption {
+    private static final long POLL_INTERVAL_MILLIS = 2_000;
+
+    /** Consecutive failed requests after which watching gives up. Each takes 6 s plus an increasing backoff. */
+    private static final int MAX_CONSECUTIVE_FAILURES = 10;
+
+    /** Fields that change constantly and are ignored when responses are compared. */
+    private static final List<String> VOLATILE_FIELDS = List.of("lastSeen", "traffic", "raft", "cause");
+
+    /** Clears the screen and moves the cursor to the top left (ECMA-48). */
+    private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J\u001b[3J";
+
+    @Option(
+            names = "--watch",
+            description = "Keep running and print again on every change. Redraws the screen"
+                    + " on a terminal; with -o json, prints one line per change.")
+    private boolean watch;
+
+    /** A request to the manager API that can be repeated. */
+    public interface Query {
+        JsonNode fetch() throws IOException;
+    }
+
+    /** @param table renders a response as human-readable text */
+    public int show(OutputPrinter printer, Query query, Function<JsonNode, String> table) throws IOException {
+        if (!watch) {
+            JsonNode response = query.fetch();
+            printer.print(response, () -> table.apply(response));
+            return 0;
+        }
+        boolean inPlace = Terminal.isStdoutTty() && printer.isTable();
+        String lastFingerprint = null;
+        int failures = 0;
+        while (!Thread.currentThread().isInterrupted()) {
+            try {
+                JsonNode response = query.fetch();
+                failures = 0;
+                String text = render(printer, response, table);
+                String fingerprint = inPlace ? text : fingerprint(response);
+                if (!fingerprint.equals(lastFingerprint)) {
+                    lastFingerprint = fingerprint;
+                    print(printer.out(), inPlace ? CLEAR_SCREEN + text : text);
+                }
+            } catch (ControlException e) {
+                failures++;
+                if (!Thread.currentThread().isInterrupted()
+                        && (e.isRejection() || failures > MAX_CONSECUTIVE_FAILURES)) {
+                    throw e;
+                }
+            }
+            pause(failures);
+        }
+        return 0;
+    }
+
+    private static void print(PrintWriter out, String text) throws IOException {
+        out.print(text);
+        out.flush();
+        if (out.checkError()) {
+            throw new IOException("standard output was closed");
+        }
+    }
+
+    private static String render(OutputPrinter printer, JsonNode response, Function<JsonNode, String> table) {
+        return printer.isJson()
+                ? Json.mapper().writeValueAsString(response) + "\n"
+                : printer.render(response, () -> table.apply(response));
+    }
+
+    /** Returns a string that is equal for two responses if they differ only in volatile fields. */
+    public static String fingerprint(JsonNode response) {
+        JsonNode copy = response.deepCopy();
+        if (copy instanceof ObjectNode object) {
+            var unused = object.remove(VOLATILE_FIELDS);
+        }
+        for (JsonNode item : copy) {
+            if (item instanceof ObjectNode object) {
+                var unused = object.remove(VOLATILE_FIELDS);
+            }
+        }
+        return copy.toString();
+    }
+
+    private static void pause(int failures) {
+        try {
+            Thread.sleep(POLL_INTERVAL_MILLIS * (failures + 1));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package io.wgfabric.cli.output;
+
+import io.wgfabric.core.codec.Json;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.regex.Pattern;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.exc.ValueInstantiationException;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.StringNode;
+import tools.jackson.dataformat.yaml.YAMLMapper;
+
+/**
+ * Reads YAML files and formats JSON values as block-style YAML 1.2. JSON scalars and empty collections are already
+ * valid YAML, so only the surrounding structure differs. Ambiguous strings are quoted.
+ */
+public final class YamlCodec {
+    private static final Pattern PLAIN_SCALAR = Pattern.compile("[A-Za-z][A-Za-z0-9_./-]*");
+    private static final Pattern RESERVED =
+            Pattern.compile("true|false|null|yes|no|on|off|y|n", Pattern.CASE_INSENSITIVE);
+
+    private YamlCodec() {}
+
+    /**
+     * Reads a mapping from a YAML or JSON file.
+     *
+     * @param exampleKey a typical key, used in the error message if the file is not a mapping
+     * @throws IllegalArgumentException if the file is not a valid mapping; the message gives the location
+     */
+    public static ObjectNode read(Path file, long maxBytes, String exampleKey) throws IOException {
+        if (Files.size(file) > maxBytes) {
+            throw new IllegalArgumentException(file + " is larger than " + (maxBytes >> 10) + " KiB");
+        }
+        try {
+            JsonNode tree = YAMLMapper.builder()
+                    .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+                    .build()
+                    .readTree(Files.readString(file));
+            if (tree instanceof ObjectNode mapping) {
+                return mapping;
+            }
+            throw new IllegalArgumentException(file + " must be a mapping with keys such as '" + exampleKey + ":'");
+        } catch (JacksonException e) {
+            String line =
+                    e.getLocation() == null ? "" : ", line " + e.getLocation().getLineNr();
+            throw new IllegalArgumentException(file + line + ": " + e.getOriginalMessage(), e);
+        }
+    }
+
+    /** @throws IllegalArgumentException if the tree does not match the type; the message gives the location */
+    public static <T> T convert(JsonNode tree, Class<T> type, Path file) {
+        try {
+            return Json.mapper().treeToValue(tree, type);
+        } catch (JacksonException e) {
+            String reason = e instanceof ValueInstantiationException && e.getCause() instanceof RuntimeException cause
+                    ? (cause instanceof NullPointerException ? "a required value is missing" : cause.getMessage())
+                    : e.getOriginalMessage().replaceAll(" \\(class [\\w.$]+\\), not marked as ignorable", "");
+            throw new IllegalArgumentException(
+                    file + ": " + e.getPathReference().replaceAll("[\\w.$]+\\[", "[") + " " + reason, e);
+        }
+    }
+
+    public static String format(JsonNode value) {
+        StringBuilder out = new StringBuilder();
+        if (isBlock(value)) {
+            appendBlock(value, 0, out);
+        } else {
+            out.append(scalar(value)).append('\n');
+        }
+        return out.toString();
+    }
+
+    private static boolean isBlock(JsonNode value) {
+        return value.isContainer() && !value.isEmpty();
+    }
+
+    private static void appendBlock(JsonNode value, int depth, StringBuilder out) {
+        if (value.isArray()) {
+            for (JsonNode item : value) {
+                indent(depth, out).append("- ");
+                if (item.isObject() && !item.isEmpty()) {
+                    // The first field goes on the same line as the dash.
+                    StringBuilder inner = new StringBuilder();
+                    appendBlock(item, depth + 1, inner);
+                    out.append(inner.substring(2 * (depth + 1)));
+                } else {
+                    appendValue(item, depth, out);
+                }
+            }
+            return;
+        }
+        for (Map.Entry<String, JsonNode> field : value.properties()) {
+            indent(depth, out).append(quoteIfNeeded(field.getKey())).append(':');
+            if (!isBlock(field.getValue())) {
+                out.append(' ');
+            }
+            appendValue(field.getValue(), depth, out);
+        }
+    }
+
+    private static void appendValue(JsonNode value, int depth, StringBuilder out) {
+        if (isBlock(value)) {
+            out.append('\n');
+            appendBlock(value, depth + 1, out);
+        } else {
+            out.append(scalar(value)).append('\n');
+        }
+    }
+
+    private static StringBuilder indent(int depth, StringBuilder out) {
+        return out.append("  ".repeat(depth));
+    }
+
+    private static String scalar(JsonNode value) {
+        return value.isString() ? quoteIfNeeded(value.asString()) : value.toString();
+    }
+
+    private static String quoteIfNeeded(String text) {
+        boolean plain =
+                PLAIN_SCALAR.matcher(text).matches() && !RESERVED.matcher(text).matches();
+        return plain ? text : quote(text);
+    }
+
+    private static String quote(String text) {
+        return StringNode.valueOf(text).toString();
+    }
+}

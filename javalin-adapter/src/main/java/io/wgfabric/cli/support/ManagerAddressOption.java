@@ -1,0 +1,39 @@
+package io.wgfabric.cli.support;
+
+import io.wgfabric.manager.storage.HostPort;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The {@code --manager} option, which overrides the manager addresses in a join token or data directory. */
+public final class ManagerAddressOption {
+    @Option(
+            names = "--manager",
+            paramLabel = "HOST[:PORT]",
+            split = ",",
+            defaultValue = "${env:FABRIC_MANAGER}",
+            description = "API address of a manager, e.g. m1.example.net:7443. Overrides known addresses; the manager's"
+                    + " certificate is still verified. Repeatable (env FABRIC_MANAGER, comma-separated).")
+    private @Nullable List<String> managers;
+
+    @SuppressWarnings("StringSplitter") // like picocli, ignores a trailing comma
+    public void readOptions(FastArgParser parser) {
+        managers = parser.consume("--manager", "FABRIC_MANAGER")
+                .map(text -> List.of(text.split(",")))
+                .orElse(null);
+    }
+
+    public List<HostPort> addresses() {
+        return managers == null
+                ? List.of()
+                : managers.stream()
+                        .map(text -> HostPort.parse(text, ServerSettings.DEFAULT_PORT))
+                        .toList();
+    }
+
+    /** Returns the addresses as {@code HOST:PORT} strings. */
+    public List<String> addressStrings() {
+        return addresses().stream().map(HostPort::toString).toList();
+    }
+}

@@ -1,0 +1,94 @@
+package io.wgfabric.cli.support;
+
+import io.wgfabric.core.crypto.PassphraseCipher;
+import io.wgfabric.manager.storage.PassphraseProvider;
+import java.io.Console;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Reads the sealing key's passphrase from a file, the environment or a terminal prompt, but never from an argument. */
+public final class PassphraseOptions implements PassphraseProvider {
+    private static final String ENV_VARIABLE = "FABRIC_PASSPHRASE";
+
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description = "File whose first line is the passphrase of the sealing key. Default: the value of "
+                    + ENV_VARIABLE + ", or else a prompt if the key is locked.")
+    private @Nullable Path file;
+
+    @Override
+    public byte @Nullable [] read(boolean required) throws IOException {
+        if (file != null) {
+            return readFile(file);
+        }
+        String text = System.getenv(ENV_VARIABLE);
+        if (text != null && !text.isEmpty()) {
+            return text.getBytes(StandardCharsets.UTF_8);
+        }
+        return required ? prompt() : null;
+    }
+
+    /** Returns the first line of a file. The caller must zero the array after use. */
+    public static byte[] readFile(Path file) throws IOException {
+        // Leave room for the line terminator, plus one byte to detect an overlong line.
+        byte[] buffer = new byte[PassphraseCipher.MAX_PASSPHRASE_BYTES + 3];
+        try (InputStream in = Files.newInputStream(file)) {
+            int length = in.readNBytes(buffer, 0, buffer.length);
+            int end = 0;
+            while (end < length && buffer[end] != '\n' && buffer[end] != '\r') {
+                end++;
+            }
+            if (end == 0 || end > PassphraseCipher.MAX_PASSPHRASE_BYTES) {
+                throw new IOException("the first line of " + file + " must be a passphrase of 1 to "
+                        + PassphraseCipher.MAX_PASSPHRASE_BYTES + " bytes");
+            }
+            return Arrays.copyOf(buffer, end);
+        } catch (NoSuchFileException e) {
+            throw new IOException("passphrase file " + file + " not found", e);
+        } catch (AccessDeniedException e) {
+            throw new IOException("cannot read " + file + ": permission denied; run as its owner", e);
+        } finally {
+            Arrays.fill(buffer, (byte) 0);
+        }
+    }
+
+    @SuppressWarnings({"SystemConsoleNull", "ByteBufferBackingArray"}) // see isTerminal; the buffer is new
+    private static byte @Nullable [] prompt() {
+        Console console = System.console();
+        if (console == null || !isTerminal(console)) {
+            return null;
+        }
+        char[] chars = console.readPassword("Sealing key passphrase: ");
+        if (chars == null || chars.length == 0) {
+            return null;
+        }
+        ByteBuffer utf8 = StandardCharsets.UTF_8.encode(CharBuffer.wrap(chars));
+        byte[] bytes = new byte[utf8.remaining()];
+        utf8.get(bytes);
+        Arrays.fill(chars, '\0');
+        Arrays.fill(utf8.array(), (byte) 0);
+        return bytes;
+    }
+
+    /** Returns whether the console is a terminal. Since Java 22, a console can exist without one. */
+    private static boolean isTerminal(Console console) {
+        try {
+            return Boolean.TRUE.equals(Console.class.getMethod("isTerminal").invoke(console));
+        } catch (NoSuchMethodException e) {
+            return true;
+        } catch (ReflectiveOperationException e) {
+            return false;
+        }
+    }
+}

@@ -1,8 +1,0 @@
-/**
- * Diagnostics behind {@code fabric doctor} for a host, its node and the managers. Probes collect facts, and pure check
- * functions evaluate them.
- */
-@NullMarked
-package io.wgfabric.javalin.doctor;
-
-import org.jspecify.annotations.NullMarked;

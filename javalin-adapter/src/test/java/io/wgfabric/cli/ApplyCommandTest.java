@@ -1,0 +1,211 @@
+package io.wgfabric.cli;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.NodeClientFactory;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.cli.admin.ClusterConfig;
+import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.TestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests {@code fabric apply} against real managers, using the example in docs/APPLY.md and variations of it. */
+class ApplyCommandTest {
+    private static final String NO_CHANGES = "No changes.\n";
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path root;
+
+    @SuppressWarnings("NullAway.Init")
+    private TestCluster clusters;
+
+    private String example = "";
+
+    @BeforeEach
+    void setUp() throws IOException {
+        clusters = new TestCluster(root);
+        example = Files.readString(Path.of("../docs/APPLY.md")).split("```(yaml)?\n", -1)[1];
+    }
+
+    @AfterEach
+    void tearDown() {
+        clusters.close();
+    }
+
+    private FabricServer bootstrap(String name) throws IOException {
+        FabricServer manager = clusters.init(name);
+        await().until(() -> manager.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
+        return manager;
+    }
+
+    private String run(FabricServer manager, int expectedExit, String... arguments) {
+        List<String> args = new ArrayList<>(List.of(arguments));
+        args.addAll(List.of(
+                "--data", clusters.dataDirectory(manager.settings().name()).toString()));
+        CommandResult result = CommandResult.execute(args.toArray(String[]::new));
+        assertEquals(expectedExit, result.exitCode(), result::toString);
+        return result.out() + result.err();
+    }
+
+    private String writeConfig(String text) throws IOException {
+        return Files.writeString(root.resolve("fabric.yaml"), text).toString();
+    }
+
+    private String apply(FabricServer manager, int expectedExit, String text) throws IOException {
+        return run(
+                manager,
+                expectedExit,
+                "apply",
+                writeConfig(text),
+                "--secrets",
+                secretsDir(manager).toString());
+    }
+
+    private Path secretsDir(FabricServer manager) {
+        return root.resolve("secrets-" + manager.settings().name());
+    }
+
+    private void join(FabricServer manager, String name, String token, String... advertised) throws IOException {
+        NodeStore store = new NodeStore(root.resolve(manager.settings().name() + "-" + name));
+        JoinClient.join(
+                store,
+                new JoinClient.JoinOptions(
+                        token, Role.PEER, new NodeName(name), null, 51_820, 51_821, "127.0.0.1", null));
+        NodeClientFactory.of(store)
+                .call(
+                        "PUT",
+                        "/v1/nodes/" + name + "/offered-routes",
+                        new ApiRequests.SetRoutesRequest(
+                                Stream.of(advertised).map(Prefix::parse).toList()),
+                        String.class);
+    }
+
+    /** Applies a file, joins the example's nodes with the token that it created, and applies it again. */
+    private void provision(FabricServer manager, String text) throws IOException {
+        String output = apply(manager, 0, text);
+        assertTrue(output.contains("! node gw-1 has not joined yet\n"), output);
+        String token = Files.readString(secretsDir(manager)
+                        .resolve(manager.fabric()
+                                        .view()
+                                        .tokens()
+                                        .iterator()
+                                        .next()
+                                        .id() + ".token"))
+                .strip();
+        assertFalse(output.contains(token));
+        join(manager, "gw-1", token, "192.168.7.0/24", "10.0.0.0/16");
+        join(manager, "db-1", token, "192.168.7.0/24");
+        apply(manager, 0, text);
+    }
+
+    @Test
+    void applyIsIdempotentAndExportRoundTrips() throws IOException {
+        FabricServer first = bootstrap("m1");
+        Revision before = first.fabric().view().revision();
+        assertTrue(run(first, 0, "apply", writeConfig(example), "--plan").endsWith("planned; nothing was changed.\n"));
+        assertEquals(before, first.fabric().view().revision());
+
+        provision(first, example);
+        Revision after = first.fabric().view().revision();
+        assertEquals(NO_CHANGES, apply(first, 0, example));
+        String exported = run(first, 0, "export");
+        assertEquals(NO_CHANGES, apply(first, 0, exported));
+        assertEquals(after, first.fabric().view().revision());
+        assertEquals(
+                ClusterConfig.read(Path.of(writeConfig(example))), ClusterConfig.read(Path.of(writeConfig(exported))));
+        assertEquals(
+                0,
+                CommandResult.execute(
+                                "status",
+                                "--context",
+                                secretsDir(first).resolve("grafana.json").toString())
+                        .exitCode());
+
+        FabricServer second = bootstrap("other");
+        provision(second, exported);
+        assertEquals(exported, run(second, 0, "export"));
+    }
+
+    @Test
+    void replacesPresentSectionsAndKeepsOmittedOnes() throws IOException {
+        FabricServer manager = bootstrap("m1");
+        provision(manager, example);
+        String reduced = """
+                reservations: {}
+                nodes: {db-1: {routes: [192.168.7.0/24]}, gw-1: {}}
+                dns: {domain: fabric.internal, records: {db: [10.0.0.98]}}
+                tokens: []
+                operators: {admin: admin}
+                policy: none
+                signIn: none
+                """;
+
+        String plan = apply(manager, 0, reduced);
+
+        assertTrue(plan.contains("~ node gw-1: routes []\n~ node db-1: routes [192.168.7.0/24]\n"), plan);
+        assertEquals(NO_CHANGES, apply(manager, 0, reduced));
+        FabricView view = manager.fabric().view();
+        Cluster cluster = view.cluster().orElseThrow();
+        assertEquals(
+                List.of("admin"), view.operators().stream().map(Operator::name).toList());
+        assertEquals(Optional.empty(), cluster.accessPolicy());
+        assertEquals(
+                new DnsSettings("fabric.internal", List.of(new DnsRecord(new NodeName("db"), "10.0.0.98"))),
+                cluster.dns());
+        assertTrue(view.tokens().stream().allMatch(token -> token.revoked() != null));
+        assertEquals(Topology.HUB, cluster.meshSettings().topology());
+    }
+
+    @Test
+    void invalidFileFailsWithoutChanges() throws IOException {
+        FabricServer manager = bootstrap("m1");
+        Revision before = manager.fabric().view().revision();
+        String pool = "pools: [10.9.0.0/16]\n";
+        Map<String, String> invalidConfigs = Map.of(
+                "policy:", "[\"policy\"] has no value",
+                "tokns: []", "tokns",
+                "pools: []", "line 2",
+                "tokens: [{role: peer, ttl: soon}]", "'soon' is not a valid duration",
+                "mesh: {}", "[\"mesh\"]",
+                "operators: {bob: viewer}", "must be an admin",
+                "signIn: {issuer: 'http://id.example.net', client: c, roles: {a: admin}}", "invalid issuer");
+        for (Map.Entry<String, String> invalid : invalidConfigs.entrySet()) {
+            String output = apply(manager, 2, pool + invalid.getKey());
+            assertTrue(output.contains(invalid.getValue()) && output.lines().count() == 1, output);
+        }
+        assertTrue(apply(manager, 1, pool + "operators: {bob: admin}").contains("would revoke admin"));
+        assertTrue(apply(manager, 1, pool + "policy: {rules: [], tests: [{from: '*', to: '*', allow: [icmp]}]}")
+                .contains("test 1 failed"));
+        assertTrue(run(manager, 2, "apply", writeConfig(pool + "tokens: [{role: peer}]"))
+                .contains("--secrets DIR"));
+        assertEquals(before, manager.fabric().view().revision());
+    }
+}

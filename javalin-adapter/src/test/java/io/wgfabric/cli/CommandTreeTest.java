@@ -1,0 +1,65 @@
+package io.wgfabric.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+
+/** Tests that the partial command tree built for one command line behaves like the full tree. */
+class CommandTreeTest {
+
+    private static void collect(CommandLine command, List<String> path, List<List<String>> paths) {
+        paths.add(path);
+        command.getSubcommands().forEach((name, child) -> collect(child, append(path, name), paths));
+    }
+
+    private static List<String> append(List<String> path, String word) {
+        List<String> extended = new ArrayList<>(path);
+        extended.add(word);
+        return extended;
+    }
+
+    private static CommandResult run(CommandLine commandLine, String... args) {
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        int exit = commandLine
+                .setOut(new PrintWriter(out, true))
+                .setErr(new PrintWriter(err, true))
+                .execute(args);
+        return new CommandResult(exit, out.toString(), err.toString());
+    }
+
+    @Test
+    void partialTreeGivesSameHelpAndSuggestions() {
+        CommandLine fullTree = FabricCommand.commandLine();
+        List<List<String>> paths = new ArrayList<>();
+        collect(fullTree, List.of(), paths);
+        List<List<String>> invocations = new ArrayList<>(List.of(
+                List.of("tokn"),
+                List.of("node", "lst"),
+                List.of("--verbose", "node", "list", "--help"),
+                List.of("--help", "node")));
+        paths.forEach(path -> invocations.add(append(path, "--help")));
+
+        for (List<String> invocation : invocations) {
+            String[] args = invocation.toArray(String[]::new);
+            assertEquals(run(fullTree, args), run(FabricCommand.commandLine(args), args), invocation.toString());
+        }
+    }
+
+    @Test
+    void loadsOnlyInvokedSubcommand() {
+        CommandLine root = FabricCommand.commandLine("peer", "run", "--data", "status");
+
+        assertEquals(Set.of("peer"), root.getSubcommands().keySet());
+        root.getSubcommands()
+                .values()
+                .forEach(peer ->
+                        assertEquals(Set.of("run"), peer.getSubcommands().keySet()));
+    }
+}

@@ -1,0 +1,143 @@
+package io.wgfabric.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.LocalStatus;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.TestCluster;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
+import tools.jackson.databind.JsonNode;
+
+class IpamCommandTest {
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private static Path root;
+
+    @SuppressWarnings("NullAway.Init")
+    private static TestCluster cluster;
+
+    /** The tests use the addresses that follow this one. */
+    private static Address managerAddress = Address.parse("0.0.0.0");
+
+    @BeforeAll
+    static void start() throws Exception {
+        cluster = new TestCluster(root);
+        FabricServer server = cluster.init("m1");
+        managerAddress = server.self().addresses().get(0);
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    private record ExecutionResult(int exit, String out, String err) {}
+
+    private static ExecutionResult run(String... arguments) {
+        List<String> args = new ArrayList<>(List.of("ipam"));
+        args.addAll(List.of(arguments));
+        args.add("--context");
+        args.add(cluster.dataDirectory("m1").resolve("operator.json").toString());
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        CommandLine commandLine = FabricCommand.commandLine();
+        commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
+        return new ExecutionResult(commandLine.execute(args.toArray(String[]::new)), out.toString(), err.toString());
+    }
+
+    private static JsonNode list() {
+        return Json.mapper().readTree(run("list", "-o", "json").out());
+    }
+
+    @Test
+    void reservesAndReleasesAddress() {
+        String address = managerAddress.next().next().toString();
+        ExecutionResult reserved = run("reserve", address, "--for", "db-1");
+        assertEquals(0, reserved.exit(), reserved.err());
+        assertEquals("Reserved address " + address + " for node db-1.\n", reserved.out());
+
+        List<String> lines = run("list").out().lines().toList();
+        assertTrue(lines.get(0).startsWith("POOL "), lines.get(0));
+        assertTrue(
+                lines.stream().anyMatch(line -> line.matches("ADDRESS +STATE +NODE +RESERVED FOR +AVAILABLE")),
+                lines.toString());
+        assertTrue(
+                lines.stream().anyMatch(line -> line.matches(address.replace(".", "\\.") + " +reserved +- +db-1 +-")),
+                lines.toString());
+        assertTrue(lines.stream().anyMatch(line -> line.matches(".* leased +m1 +- +-")), lines.toString());
+        assertEquals(
+                "Released address " + address + "; it is now free.\n",
+                run("release", address).out());
+        assertEquals(1, run("release", address).exit());
+    }
+
+    @Test
+    void addsAndListsPool() {
+        ExecutionResult added = run("add-pool", "172.31.0.0/24");
+
+        assertEquals("Added pool 172.31.0.0/24 with 254 addresses.\n", added.out(), added.err());
+        JsonNode pools = list().path("pools");
+        JsonNode last = pools.path(pools.size() - 1);
+        assertEquals("172.31.0.0/24", last.path("pool").asString());
+        assertEquals(0, last.path("leased").asInt());
+        String yaml = run("list", "-o", "yaml").out();
+        assertTrue(yaml.startsWith("pools:\n") && yaml.contains("172.31.0.0/24"), yaml);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "reserve 10.0.0.1, 2",
+        "reserve here --for db-1, 2",
+        "reserve 10.0.0.1 --for '', 2",
+        "add-pool 10.0.0.1/8, 2",
+        "reserve 192.0.2.1 --for db-1, 1",
+        "release 192.0.2.1, 1",
+        "add-pool 8.8.8.0/24, 1",
+    })
+    void invalidRequestPrintsOneLineError(String arguments, int exit) {
+        ExecutionResult result = run(arguments.split(" ", -1));
+
+        assertEquals(exit, result.exit(), result.err());
+        assertEquals(1, result.err().lines().count(), result.err());
+    }
+
+    @Test
+    void peerStatusShowsWarnings() {
+        LocalStatus status = new LocalStatus(
+                ClusterId.of(1),
+                NodeId.of(1),
+                new NodeName("p1"),
+                Role.PEER,
+                List.of(managerAddress),
+                new Revision(1),
+                "wgf0",
+                "kernel",
+                true,
+                List.of(),
+                null,
+                List.of("the cluster's pool overlaps"));
+
+        assertTrue(PeerCommand.StatusCommand.format(status, Instant.EPOCH)
+                .endsWith("\nWARNING: the cluster's pool overlaps\n"));
+    }
+}

@@ -1,0 +1,174 @@
+package io.wgfabric.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.cli.logging.ConsoleLogging;
+import io.wgfabric.cli.logging.JsonLogFormatter;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.TestCluster;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Handler;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+class JsonLoggingTest {
+    private static final Logger FABRIC_LOGGER = Logger.getLogger("io.wgfabric");
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path root;
+
+    private final List<String> lines = new CopyOnWriteArrayList<>();
+
+    private final Handler handler = new Handler() {
+        private final JsonLogFormatter formatter = new JsonLogFormatter(false);
+
+        @Override
+        public void publish(LogRecord record) {
+            lines.add(formatter.format(record));
+        }
+
+        @Override
+        public void flush() {}
+
+        @Override
+        public void close() {}
+    };
+
+    private List<JsonNode> recordsContaining(String text) {
+        return lines.stream()
+                .map(line -> Json.mapper().readTree(line))
+                .filter(line -> line.path("message").asString("").contains(text))
+                .toList();
+    }
+
+    private static JoinClient.JoinOptions joinParameters(String token, String name) {
+        return new JoinClient.JoinOptions(
+                token, Role.PEER, new NodeName(name), null, 51_820, 51_821, "192.0.2.7", null);
+    }
+
+    @Test
+    void formatsRecordAsSingleLineJson() {
+        LogRecord record = new LogRecord(Level.WARNING, "{0} returned\n\"{1}\"");
+        record.setLoggerName("io.wgfabric.x");
+        record.setInstant(Instant.parse("2026-03-01T00:00:00.123456Z"));
+        record.setParameters(new Object[] {"it's {0}", new RequestId("r-1")});
+        record.setThrown(new IllegalStateException("no\nroom"));
+
+        String line = new JsonLogFormatter(false).format(record);
+
+        assertEquals(1, line.lines().count());
+        JsonNode json = Json.mapper().readTree(line);
+        assertEquals("2026-03-01T00:00:00.123Z", json.path("time").asString());
+        assertEquals("WARN", json.path("level").asString());
+        assertEquals("io.wgfabric.x", json.path("logger").asString());
+        assertEquals("it's {0} returned\n\"r-1\"", json.path("message").asString());
+        assertEquals("r-1", json.path("request").asString());
+        assertEquals("no room", json.path("error").asString());
+        assertFalse(json.has("trace"));
+        assertTrue(Json.mapper()
+                .readTree(new JsonLogFormatter(true).format(record))
+                .has("trace"));
+    }
+
+    @Test
+    void joinRequestIdMatchesAcrossAgentManagerAndAuditLogs() throws Exception {
+        try (TestCluster cluster = new TestCluster(root)) {
+            FabricServer server = cluster.init("m1");
+            String token = TestCluster.issueToken(server, Role.PEER, 1);
+            Level previousLevel = FABRIC_LOGGER.getLevel();
+            FABRIC_LOGGER.setLevel(Level.INFO);
+            FABRIC_LOGGER.addHandler(handler);
+            try {
+                JoinClient.join(new NodeStore(root.resolve("p1")), joinParameters(token, "web-1"));
+                Awaitility.await()
+                        .until(() -> !recordsContaining("web-1) joined").isEmpty()
+                                || !recordsContaining(") joined from").isEmpty());
+                String agentRequestId = recordsContaining("Joined the cluster as web-1")
+                        .get(0)
+                        .path("request")
+                        .asString();
+                String managerRequestId = recordsContaining(") joined from")
+                        .get(0)
+                        .path("request")
+                        .asString();
+
+                ControlException rejection = assertThrows(
+                        ControlException.class,
+                        () -> JoinClient.join(new NodeStore(root.resolve("p2")), joinParameters(token, "web-2")));
+
+                CommandResult audit = CommandResult.execute(
+                        "audit", "-o", "json", "--data", root.resolve("m1").toString());
+                assertTrue(agentRequestId.startsWith("join:"), agentRequestId);
+                assertEquals(agentRequestId, managerRequestId);
+                assertEquals("accepted", outcome(audit, agentRequestId));
+                assertEquals("token-used-up", outcome(audit, String.valueOf(rejection.request())));
+                assertTrue(lines.stream().noneMatch(line -> line.contains(token)));
+            } finally {
+                FABRIC_LOGGER.removeHandler(handler);
+                FABRIC_LOGGER.setLevel(previousLevel);
+            }
+        }
+    }
+
+    private static String outcome(CommandResult audit, String requestId) {
+        return Json.mapper()
+                .readTree(audit.out())
+                .valueStream()
+                .filter(entry -> entry.path("request").asString("").equals(requestId))
+                .map(entry -> entry.path("outcome").asString())
+                .reduce((first, second) -> second)
+                .orElse("not found");
+    }
+
+    @Test
+    void commandErrorIsLoggedAsJsonRecord() {
+        StringWriter err = new StringWriter();
+        ConsoleLogging.configure(Level.INFO, false);
+        FABRIC_LOGGER.addHandler(handler);
+        try {
+            ConsoleLogging.printMessage(new PrintWriter(err, true), Level.SEVERE, "fabric: ", "as text", null);
+            ConsoleLogging.useJson();
+            ConsoleLogging.printMessage(
+                    new PrintWriter(err, true), Level.SEVERE, "fabric: ", "it's {0}", new RequestId("r-2"));
+        } finally {
+            FABRIC_LOGGER.removeHandler(handler);
+            ConsoleLogging.configure(Level.INFO, false);
+        }
+
+        assertEquals("fabric: as text\n", err.toString());
+        JsonNode logged = recordsContaining("it's {0}").get(0);
+        assertEquals("ERROR", logged.path("level").asString());
+        assertEquals("r-2", logged.path("request").asString());
+    }
+
+    @Test
+    void logFormatMustBeTextOrJson() {
+        assertEquals(
+                2, CommandResult.execute("peer", "run", "--log-format", "xml").exitCode());
+        CommandResult result = CommandResult.execute("peer", "run", "--data", root.toString(), "--log-format", "json");
+        ConsoleLogging.configure(Level.INFO, false);
+        assertEquals(1, result.exitCode());
+        assertEquals("", result.err(), "the error should go to the log instead");
+    }
+}

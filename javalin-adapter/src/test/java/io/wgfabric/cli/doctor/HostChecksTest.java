@@ -1,0 +1,220 @@
+package io.wgfabric.cli.doctor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.cli.doctor.Finding.Severity;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class HostChecksTest {
+    private static final String ROOT_STATUS = """
+            Name:\tjava
+            Uid:\t0\t0\t0\t0
+            CapEff:\t000001ffffffffff
+            """;
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path tempDir;
+
+    private static String assertFailed(Finding finding) {
+        assertEquals(Severity.FAILED, finding.severity(), finding.summary());
+        return finding.summary();
+    }
+
+    private static Finding findByCheck(List<Finding> findings, String check) {
+        return findings.stream()
+                .filter(finding -> finding.check().equals(check))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void nonRootUserFailsIfTunnelIsNeeded() {
+        ProcessPrivileges user = ProcessPrivileges.parse("Uid:\t1000\t1000\t1000\t1000\nCapEff:\t0000000000000000\n");
+
+        assertEquals(
+                "running as user 1000, not root: run this command and the node as root",
+                assertFailed(HostChecks.checkPrivileges(user, true)));
+        assertEquals(Severity.OK, HostChecks.checkPrivileges(user, false).severity());
+        assertEquals(
+                Severity.OK,
+                HostChecks.checkPrivileges(ProcessPrivileges.parse(ROOT_STATUS), true)
+                        .severity());
+    }
+
+    @Test
+    void suggestsCapAddForRootWithoutNetAdmin() {
+        ProcessPrivileges containerRoot =
+                ProcessPrivileges.parse(ROOT_STATUS.replace("000001ffffffffff", "00000000a80425fb"));
+
+        assertTrue(assertFailed(HostChecks.checkPrivileges(containerRoot, true)).contains("--cap-add NET_ADMIN"));
+    }
+
+    @Test
+    void acceptsNonRootUserWithNetAdmin() {
+        ProcessPrivileges agent = ProcessPrivileges.parse("Uid:\t0\t999\t999\t999\nCapEff:\t0000000000001000\n");
+
+        assertEquals(new ProcessPrivileges(999, true), agent);
+        assertEquals(Severity.OK, HostChecks.checkPrivileges(agent, true).severity());
+    }
+
+    @Test
+    void suggestsPackagesForMissingPrograms() {
+        List<Finding> findings = HostChecks.checkPrograms(new WireGuardBackends.HostCapabilities(
+                false, false, false, "wireguard-go", false, "", false, false, false));
+
+        assertTrue(assertFailed(findByCheck(findings, "ip")).endsWith("install the package iproute2"));
+        assertTrue(assertFailed(findByCheck(findings, "wireguard"))
+                .contains("modprobe wireguard, or install the package wireguard-go"));
+        assertTrue(assertFailed(findByCheck(findings, "tun")).startsWith("/dev/net/tun is missing: modprobe tun"));
+        assertEquals(Severity.WARNING, findByCheck(findings, "wg").severity());
+    }
+
+    @Test
+    void kernelWireGuardRequiresWgButNotTun() {
+        List<Finding> kernel = HostChecks.checkPrograms(new WireGuardBackends.HostCapabilities(
+                true, false, true, "wireguard-go", false, "", false, false, false));
+
+        assertTrue(assertFailed(findByCheck(kernel, "wg")).endsWith("install the package wireguard-tools"));
+        assertTrue(kernel.stream().noneMatch(finding -> finding.check().equals("tun")));
+        assertEquals(Severity.OK, findByCheck(kernel, "wireguard").severity());
+    }
+
+    @Test
+    void suggestsUpgradingWireGuardGoWithoutOffloads() {
+        Function<String, Finding> checkVersion = version -> findByCheck(
+                HostChecks.checkPrograms(new WireGuardBackends.HostCapabilities(
+                        true, true, false, "wireguard-go", true, version, true, false, false)),
+                "wireguard");
+
+        assertEquals(Severity.WARNING, checkVersion.apply("v0.0.20220316").severity());
+        assertTrue(checkVersion
+                .apply("v0.0.20220316")
+                .toString()
+                .contains("apt install -t bookworm-backports wireguard-go"));
+        assertEquals(Severity.OK, checkVersion.apply("v0.0.20230223").severity());
+        assertEquals(Severity.OK, checkVersion.apply("").severity());
+    }
+
+    @Test
+    void prefersOldWireGuardGoOnIpv6Host() {
+        Function<String, Finding> checkVersion = version -> findByCheck(
+                HostChecks.checkPrograms(new WireGuardBackends.HostCapabilities(
+                        true, true, false, "wireguard-go", true, version, true, true, false)),
+                "wireguard");
+
+        assertEquals(Severity.OK, checkVersion.apply("v0.0.20220316").severity());
+        assertTrue(checkVersion.apply("v0.0.20230223").toString().contains("drops packets to IPv6 peers"));
+    }
+
+    @Test
+    void prefersOldWireGuardGoWithSecondaryAddress() {
+        Function<String, Finding> checkVersion = version -> findByCheck(
+                HostChecks.checkPrograms(new WireGuardBackends.HostCapabilities(
+                        true, true, false, "wireguard-go", true, version, true, false, true)),
+                "wireguard");
+
+        assertTrue(checkVersion.apply("v0.0.20230223").toString().contains("replies from this host's primary address"));
+        assertEquals(Severity.OK, checkVersion.apply("v0.0.20220316").severity());
+    }
+
+    @Test
+    void suggestsUdpGroForwardingWhereSupported() {
+        String features = "generic-receive-offload: on\nrx-gro-list: off\nrx-udp-gro-forwarding: off\n";
+
+        assertTrue(HostChecks.checkOffloads("eth0", features)
+                .toString()
+                .contains("ethtool -K eth0 rx-udp-gro-forwarding on"));
+        assertEquals(
+                List.of(), HostChecks.checkOffloads("eth0", features.replace("forwarding: off", "forwarding: on")));
+        assertEquals(
+                List.of(),
+                HostChecks.checkOffloads("eth0", features.replace("forwarding: off", "forwarding: off [fixed]")));
+    }
+
+    @Test
+    void failsOnFullDiskAndWarnsOnLowSpace() {
+        Path dataDir = Path.of("/var/lib/fabric");
+
+        assertTrue(assertFailed(HostChecks.checkDisk(dataDir, 12L << 20))
+                .startsWith("12 MiB free in /var/lib/fabric: free"));
+        assertEquals(
+                Severity.WARNING,
+                HostChecks.checkDisk(dataDir, HostChecks.MIN_FREE_BYTES).severity());
+        assertEquals(
+                Severity.OK,
+                HostChecks.checkDisk(dataDir, HostChecks.LOW_FREE_BYTES).severity());
+    }
+
+    @Test
+    void suggestsChmodForGroupReadableKey() throws Exception {
+        Path key = Files.writeString(tempDir.resolve("wireguard.json"), "{}");
+        Path privateKey = Files.writeString(tempDir.resolve("tls.key"), "");
+        Files.setPosixFilePermissions(tempDir, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-r-----"));
+        Files.setPosixFilePermissions(privateKey, PosixFilePermissions.fromString("rw-------"));
+
+        List<Finding> findings = HostChecks.checkPermissions(
+                HostProbe.fileModes(List.of(tempDir, key, privateKey, tempDir.resolve("sealing.key"))));
+
+        assertEquals(2, findings.size());
+        assertEquals(
+                new Finding(
+                        "rights", Severity.WARNING, tempDir + " is accessible to other users", "chmod 700 " + tempDir),
+                findings.get(0));
+        assertEquals(key + " is readable by other users: chmod 600 " + key, assertFailed(findings.get(1)));
+    }
+
+    @Test
+    void failsOnGroupWritableDirectory() throws Exception {
+        Files.setPosixFilePermissions(tempDir, PosixFilePermissions.fromString("rwxrwx---"));
+
+        List<Finding> findings = HostChecks.checkPermissions(HostProbe.fileModes(List.of(tempDir)));
+
+        assertEquals(tempDir + " is writable by other users: chmod 700 " + tempDir, assertFailed(findings.get(0)));
+        Files.setPosixFilePermissions(tempDir, PosixFilePermissions.fromString("rwx------"));
+        assertEquals(
+                Severity.OK,
+                HostChecks.checkPermissions(HostProbe.fileModes(List.of(tempDir)))
+                        .get(0)
+                        .severity());
+    }
+
+    @Test
+    void suggestsSysctlForLowKernelLimits() {
+        assertTrue(assertFailed(HostChecks.checkInotify(0)).endsWith("sysctl -w fs.inotify.max_user_instances=1024"));
+        assertEquals(Severity.WARNING, HostChecks.checkInotify(1).severity());
+        assertEquals(Severity.OK, HostChecks.checkInotify(2).severity());
+        SortedMap<String, Integer> limits = new TreeMap<>(Map.of("v4", 1024, "v6", 4096));
+        assertEquals(
+                List.of(new Finding(
+                        "limits", Severity.WARNING, "1100 nodes, neighbor table limit 1024", "sysctl -w v4=2200")),
+                HostChecks.checkNeighborLimits(1100, limits));
+        assertEquals(
+                Severity.OK, HostChecks.checkNeighborLimits(100, limits).get(0).severity());
+        assertEquals(
+                List.of(),
+                HostChecks.checkNeighborLimits(5000, new TreeMap<>()),
+                "no finding where the limits are not visible, as in a container");
+    }
+
+    @Test
+    void probesLocalHost() throws Exception {
+        assertEquals(2, HostProbe.availableInotifyInstances(2));
+        assertTrue(HostProbe.privileges().uid() >= 0);
+        assertTrue(HostProbe.freeBytes(tempDir.resolve("not/there/yet")) > 0);
+        assertFalse(HostProbe.hasInterface("no-such-link"));
+    }
+}

@@ -1,0 +1,171 @@
+package io.wgfabric.cli.doctor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.cli.doctor.Finding.Severity;
+import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
+import io.wgfabric.core.codec.Json;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ManagerChecksTest {
+    private static ManagerReport report(String name, long revision, String digest) {
+        String status = """
+                {"manager":{"id":"%1$s","name":"%1$s"},"leader":{"name":"m1"},"epoch":1,"revision":%2$d,"digest":"%3$s"}\
+                """.formatted(name, revision, digest);
+        return new ManagerReport(name + ":7443", Duration.ZERO, Json.mapper().readTree(status), null);
+    }
+
+    private static ManagerReport reportWithSkew(Duration offset) {
+        ManagerReport report = report("m1", 7, "aa");
+        return new ManagerReport(report.address(), offset, report.status(), null);
+    }
+
+    private static ManagerReport failedReport(int status, String slug, String message) {
+        return new ManagerReport("m2:7443", null, null, new ControlException(status, slug, message));
+    }
+
+    private static Finding checkNodeStatus(String status) {
+        return ManagerChecks.checkNodeStatus(
+                Json.mapper().readTree("{\"name\":\"web-1\",\"cause\":\"odd traffic\",\"status\":\"" + status + "\"}"),
+                "fabric peer run --data /d");
+    }
+
+    @Test
+    void clockSkewWarnsAt30SecondsAndFailsAt5Minutes() {
+        assertEquals(
+                Severity.OK,
+                ManagerChecks.checkClock(reportWithSkew(Duration.ofSeconds(-29)))
+                        .severity());
+        Finding smallSkew = ManagerChecks.checkClock(reportWithSkew(Duration.ofSeconds(30)));
+        assertEquals(Severity.WARNING, smallSkew.severity());
+        assertEquals(
+                "this host's clock is 30 s behind m1: sync both with NTP before"
+                        + " the skew reaches 5 minutes and certificates are rejected",
+                smallSkew.summary());
+        Finding largeSkew = ManagerChecks.checkClock(reportWithSkew(Duration.ofMinutes(-5)));
+        assertEquals(Severity.FAILED, largeSkew.severity());
+        assertEquals(
+                "this host's clock is 300 s ahead of m1: sync both with NTP;"
+                        + " certificates are rejected at a skew of 5 minutes or more",
+                largeSkew.summary());
+    }
+
+    @Test
+    void measuresClockOffsetAtRoundTripMidpoint() {
+        Instant sentAt = Instant.parse("2026-03-01T00:00:00Z");
+
+        assertEquals(
+                Duration.ofSeconds(60),
+                ClockOffsetProbe.offset("Sun, 01 Mar 2026 00:01:01 GMT", sentAt, sentAt.plusSeconds(3)));
+    }
+
+    @Test
+    void reportsUnreachableUntrustedAndRejectingManagers() {
+        Finding down = ManagerChecks.checkReachability(failedReport(ControlException.UNREACHABLE, "unreachable", "no"));
+
+        assertEquals(Severity.FAILED, down.severity());
+        assertEquals(
+                "no response from m2:7443: start the manager, open the"
+                        + " port, or remove it with 'fabric node remove'",
+                down.summary());
+        assertTrue(
+                ManagerChecks.checkReachability(failedReport(ControlException.UNREACHABLE, "untrusted", "unknown CA"))
+                        .summary()
+                        .startsWith("cannot verify that m2:7443 belongs to this cluster: check"
+                                + " which process is using that port (unknown CA)"));
+        assertEquals(
+                "m2:7443 rejected the request: node n-1 was removed",
+                ManagerChecks.checkReachability(failedReport(403, "node-removed", "node n-1 was removed"))
+                        .summary());
+    }
+
+    private static ManagerReport reportWithVersion(String name, String version) {
+        String status = "{\"manager\":{\"name\":\"" + name + "\"},\"version\":\"" + version + "\"}";
+        return new ManagerReport(name + ":7443", Duration.ZERO, Json.mapper().readTree(status), null);
+    }
+
+    @Test
+    void warnsAboutMixedVersions() {
+        assertEquals(
+                List.of(),
+                ManagerChecks.checkVersions(
+                        List.of(reportWithVersion("m1", "0.1.0"), reportWithVersion("m2", "0.1.0"))));
+        assertEquals(
+                "the managers run different versions: m2 on 0.1.0; m1, m3 on 0.2.0: finish the upgrade",
+                ManagerChecks.checkVersions(List.of(
+                                reportWithVersion("m1", "0.2.0"),
+                                reportWithVersion("m2", "0.1.0"),
+                                reportWithVersion("m3", "0.2.0")))
+                        .get(0)
+                        .summary());
+    }
+
+    @Test
+    void failsOnDifferentDigestsAtSameRevision() {
+        List<Finding> findings = ManagerChecks.checkState(List.of(
+                report("m1", 7, "aaaaaaaaaaaaaaaa"), report("m2", 7, "bb"), report("m3", 7, "aaaaaaaaaaaaaaaa")));
+
+        assertEquals(1, findings.size());
+        assertEquals(Severity.FAILED, findings.get(0).severity());
+        assertEquals(
+                "state digests differ at revision 7 (m1 has aaaaaaaaaaaa, m2 has bb, m3 has"
+                        + " aaaaaaaaaaaa): replace the diverged manager (see docs/RUNBOOK.md)",
+                findings.get(0).summary());
+    }
+
+    @Test
+    void laggingManagerIsOnlyWarning() {
+        List<Finding> findings = ManagerChecks.checkState(List.of(report("m1", 9, "aa"), report("m2", 7, "bb")));
+
+        assertEquals(1, findings.size());
+        assertEquals(Severity.WARNING, findings.get(0).severity());
+        assertTrue(findings.get(0).summary().startsWith("m2 is lagging at revision 7 of 9: "));
+    }
+
+    @Test
+    void passesWhenDigestsMatch() {
+        List<Finding> findings = ManagerChecks.checkState(List.of(report("m1", 7, "aa"), report("m2", 7, "aa")));
+
+        assertEquals(List.of(Finding.ok("state", "revision 7, digest aa on 2 managers")), findings);
+        assertEquals(List.of(), ManagerChecks.checkState(List.of()));
+    }
+
+    @Test
+    void failsWithoutLeader() {
+        ManagerReport leaderless = new ManagerReport(
+                "m1:7443",
+                Duration.ZERO,
+                Json.mapper().readTree("{\"manager\":{\"name\":\"m1\"},\"epoch\":1,\"revision\":7,\"digest\":\"aa\"}"),
+                null);
+
+        Finding finding = ManagerChecks.checkState(List.of(leaderless)).get(0);
+
+        assertEquals(Severity.FAILED, finding.severity());
+        assertTrue(finding.summary()
+                .startsWith("the cluster has no leader and cannot commit changes: start enough managers"));
+    }
+
+    @Test
+    void mapsNodeStatusToFinding() {
+        assertEquals(Severity.OK, checkNodeStatus("online").severity());
+        assertEquals(
+                "web-1 is pending approval: fabric node approve web-1",
+                checkNodeStatus("pending").summary());
+        assertEquals(Severity.WARNING, checkNodeStatus("suspect").severity());
+        assertEquals(
+                "web-1 is quarantined: odd traffic: once resolved, run: fabric node release web-1",
+                checkNodeStatus("quarantined").summary());
+        assertEquals(
+                new Finding(
+                        "node",
+                        Severity.FAILED,
+                        "the managers receive no heartbeats from web-1",
+                        "start it: fabric peer run --data /d"),
+                checkNodeStatus("offline"));
+    }
+}

@@ -1,0 +1,171 @@
+package io.wgfabric.cli.doctor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.cli.doctor.Finding.Severity;
+import io.wgfabric.cli.doctor.NodeChecks.InterfaceState;
+import io.wgfabric.cli.doctor.NodeChecks.MtuProbeResult;
+import io.wgfabric.cli.doctor.NodeChecks.PortOwner;
+import io.wgfabric.cli.doctor.NodeChecks.UnderlayPath;
+import java.net.DatagramSocket;
+import java.net.ServerSocket;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+class NodeChecksTest {
+    private static final Instant NOT_BEFORE = Instant.parse("2026-03-01T00:00:00Z");
+    private static final Instant NOT_AFTER = NOT_BEFORE.plus(Duration.ofDays(7));
+    private static final String START_COMMAND = "fabric peer run --data /d";
+
+    private static Finding checkCertificateAtAge(Duration age) {
+        return NodeChecks.checkCertificate(
+                NOT_BEFORE, NOT_AFTER, NOT_BEFORE.plus(age), Duration.ofHours(1), START_COMMAND);
+    }
+
+    private static String assertFailed(Finding finding) {
+        assertEquals(Severity.FAILED, finding.severity(), finding.summary());
+        return finding.summary();
+    }
+
+    @Test
+    void warnsBeforeCertificateExpiresAndFailsAfter() {
+        assertEquals(Severity.OK, checkCertificateAtAge(Duration.ofDays(5)).severity());
+        Finding overdue = checkCertificateAtAge(Duration.ofDays(6));
+        assertEquals(Severity.WARNING, overdue.severity());
+        assertEquals(
+                "valid until 2026-03-08T00:00:00Z, but renewal is overdue:"
+                        + " check the node's log for errors, or start the node: " + START_COMMAND,
+                overdue.summary());
+        assertEquals(
+                "expired at 2026-03-08T00:00:00Z: start the node to renew it: " + START_COMMAND,
+                assertFailed(checkCertificateAtAge(Duration.ofDays(8))));
+    }
+
+    @Test
+    void suggestsNodeRenewForLongExpiredCertificate() {
+        assertTrue(assertFailed(checkCertificateAtAge(Duration.ofDays(38))).endsWith("fabric node renew NAME"));
+    }
+
+    @Test
+    void attributesNotYetValidCertificateToClockSkew() {
+        assertEquals(
+                "not valid before 2026-03-01T00:00:00Z: sync this host's clock with NTP",
+                assertFailed(checkCertificateAtAge(Duration.ofHours(-1))));
+        Instant before = NOT_BEFORE.minusSeconds(3600);
+        assertEquals(
+                "not valid before 2026-03-01T00:00:00Z because the issuer's"
+                        + " clock was ahead: start the node to renew it: " + START_COMMAND,
+                assertFailed(NodeChecks.checkCertificate(
+                        NOT_BEFORE, NOT_AFTER, before, Duration.ofSeconds(1), START_COMMAND)));
+        assertEquals(
+                "not valid before 2026-03-01T00:00:00Z: compare the local clock"
+                        + " with the managers' clocks and sync the wrong one with NTP",
+                assertFailed(NodeChecks.checkCertificate(NOT_BEFORE, NOT_AFTER, before, null, START_COMMAND)));
+    }
+
+    @Test
+    void failsIfManagerPortIsClosedOrInUse() {
+        assertEquals(
+                "nothing is listening on 7443/tcp: start the manager: fabric server run",
+                assertFailed(NodeChecks.checkListener(7443, "--port", PortOwner.NONE)));
+        assertEquals(
+                "7443/tcp is in use, but not by this manager: find the process (ss"
+                        + " -ltnp) and stop it, or run: fabric server run --port PORT",
+                assertFailed(NodeChecks.checkListener(7443, "--port", PortOwner.OTHER_PROCESS)));
+        assertEquals(
+                Severity.OK,
+                NodeChecks.checkListener(7443, "--port", PortOwner.THIS_MANAGER).severity());
+        assertEquals(
+                "replication port m2:7800 is unreachable: start that manager or open the port",
+                assertFailed(NodeChecks.checkReplication("m2:7800", false)));
+    }
+
+    @Test
+    void failsIfWireGuardPortIsUnboundOrInUse() {
+        assertEquals(
+                "wgf0 does not exist and nothing is listening on 51820/udp: start the node: " + START_COMMAND,
+                assertFailed(
+                        NodeChecks.checkInterface(new InterfaceState("wgf0", false, 51_820, false), START_COMMAND)));
+        assertEquals(
+                "51820/udp is in use by another process and wgf0 does not"
+                        + " exist: stop that process (ss -lunp), then run: " + START_COMMAND,
+                assertFailed(
+                        NodeChecks.checkInterface(new InterfaceState("wgf0", false, 51_820, true), START_COMMAND)));
+        assertEquals(
+                "wgf0 exists, but nothing is listening on 51820/udp: start the node: " + START_COMMAND,
+                assertFailed(
+                        NodeChecks.checkInterface(new InterfaceState("wgf0", true, 51_820, false), START_COMMAND)));
+        assertEquals(
+                Severity.OK,
+                NodeChecks.checkInterface(new InterfaceState("wgf0", true, 51_820, true), START_COMMAND)
+                        .severity());
+    }
+
+    @Test
+    void warnsIfDefaultPortIsInUse() throws Exception {
+        int port;
+        try (DatagramSocket udp = new DatagramSocket(0);
+                ServerSocket tcp = new ServerSocket(0)) {
+            port = tcp.getLocalPort();
+            assertTrue(HostProbe.isUdpPortInUse(udp.getLocalPort()));
+            assertTrue(HostProbe.isTcpPortInUse(port));
+        }
+        assertFalse(HostProbe.isTcpPortInUse(port));
+        Finding inUse = NodeChecks.checkPortAvailable("51820/udp", "--wireguard-port", true);
+        assertEquals(Severity.WARNING, inUse.severity());
+        assertEquals(
+                "51820/udp is in use by another process: choose another port with --wireguard-port", inUse.summary());
+        assertEquals(
+                Severity.OK,
+                NodeChecks.checkPortAvailable("51820/udp", "--wireguard-port", false)
+                        .severity());
+    }
+
+    private static UnderlayPath underlay(int mtu, int linkMtu, boolean ipv6) {
+        return new UnderlayPath("wgf0", mtu, "eth0", linkMtu, "192.0.2.1", ipv6);
+    }
+
+    @Test
+    void failsIfMtuExceedsLinkMtu() {
+        assertEquals(
+                "wgf0 MTU 1420 is too large for eth0 MTU 1450: ip link set dev wgf0 mtu 1370",
+                assertFailed(NodeChecks.checkMtu(underlay(1420, 1450, false), null)));
+        assertEquals(
+                Severity.OK,
+                NodeChecks.checkMtu(underlay(1440, 1500, false), null).severity());
+        assertEquals(
+                Severity.FAILED,
+                NodeChecks.checkMtu(underlay(1440, 1500, true), null).severity());
+    }
+
+    @Test
+    void failsIfPathMtuIsTooSmall() {
+        UnderlayPath path = underlay(1420, 1500, false);
+
+        assertEquals(
+                "packets of 1480 bytes do not reach 192.0.2.1, but smaller ones"
+                        + " do: ip link set dev eth0 mtu 1400, then restart the node",
+                assertFailed(NodeChecks.checkMtu(path, new MtuProbeResult(true, false, 1400))));
+        assertTrue(assertFailed(NodeChecks.checkMtu(path, new MtuProbeResult(true, false, 0)))
+                .contains("lower the MTU of eth0"));
+        assertEquals(
+                Severity.OK,
+                NodeChecks.checkMtu(path, new MtuProbeResult(false, false, 0)).severity(),
+                "the probe is inconclusive if the host ignores all pings");
+        assertEquals(
+                Severity.OK,
+                NodeChecks.checkMtu(path, new MtuProbeResult(true, true, 0)).severity());
+    }
+
+    @Test
+    void parsesMtuFromPingOutput() {
+        assertEquals(
+                1400, HostProbe.parseReportedMtu("From 10.0.0.1 icmp_seq=1 Frag needed and DF set (mtu = 1400)\n"));
+        assertEquals(1320, HostProbe.parseReportedMtu("ping: local error: message too long, mtu=1320\n"));
+        assertEquals(1280, HostProbe.parseReportedMtu("From fd00::1 icmp_seq=1 Packet too big: mtu=1280\n"));
+        assertEquals(0, HostProbe.parseReportedMtu("1 packets transmitted, 0 received, 100% packet loss, time 0ms\n"));
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.cli.doctor;
+
+import org.jspecify.annotations.NullMarked;

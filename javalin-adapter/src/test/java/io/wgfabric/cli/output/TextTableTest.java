@@ -1,0 +1,113 @@
+package io.wgfabric.cli.output;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.cli.CommandResult;
+import io.wgfabric.cli.admin.NodeCommand;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.server.TestCluster;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+class TextTableTest {
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path root;
+
+    @Test
+    void wrapsLastColumnAtSpaces() {
+        TextTable table = new TextTable("CHECK", "WHAT TO DO").withMaxWidth(30);
+        table.row("disk", "12 MiB are free: free the disk");
+        table.row("rights", "chmod 600 /a/path/that/is/longer/than/the/line");
+
+        assertEquals("""
+                CHECK    WHAT TO DO
+                disk     12 MiB are free: free
+                         the disk
+                rights   chmod 600
+                         /a/path/that/is/longe
+                         r/than/the/line
+                """, table.render(false));
+    }
+
+    @Test
+    void colorCodesDoNotAffectColumnWidth() {
+        TextTable table = new TextTable("A", "B");
+        table.row(AnsiColor.RED.of("x"), "y");
+
+        assertEquals("A   B\nx   y\n", table.render(false));
+        assertEquals("A   B\n\u001b[31mx\u001b[0m   y\n", table.render(true));
+    }
+
+    @Test
+    void enablesColorOnlyOnTerminalsThatAllowIt() {
+        assertTrue(AnsiColor.isEnabled(true, null, "xterm"));
+        assertTrue(AnsiColor.isEnabled(true, "", "xterm"));
+        assertFalse(AnsiColor.isEnabled(true, "1", "xterm"));
+        assertFalse(AnsiColor.isEnabled(true, null, "dumb"));
+        assertFalse(AnsiColor.isEnabled(false, null, "xterm"));
+    }
+
+    @Test
+    void wideNodeTableHasExtraColumns() {
+        JsonNode nodes = Json.mapper().readTree("""
+                [{"id":"n-1","name":"web-1","role":"peer","status":"online","addresses":["100.64.0.5"],
+                  "cause":"joined","version":"0.1.0","backend":"kernel","peers":3,"from":"192.0.2.7","applied":9,
+                  "tags":["site=berlin"]}]""");
+
+        assertEquals(
+                "ID    NAME    ROLE   STATUS   ADDRESSES    LAST SEEN   ROTATION",
+                NodeCommand.table(nodes, false).lines().findFirst().orElseThrow());
+        List<String> wide = NodeCommand.table(nodes, true).lines().toList();
+        assertTrue(
+                wide.get(0)
+                        .contains("SINCE   REASON   VERSION   BACKEND   PEERS   SOURCE"
+                                + " IP   APPLIED   TAGS          JOINED"),
+                wide.get(0));
+        assertTrue(
+                wide.get(1).contains("joined   0.1.0     kernel    3       192.0.2.7   9         site=berlin"),
+                wide.get(1));
+    }
+
+    @Test
+    void sortsNodesByName() {
+        JsonNode nodes = Json.mapper().readTree("""
+                [{"id":"n-1","name":"web-2"},{"id":"n-2","name":"m1"},{"id":"n-3","name":"web-1"}]""");
+
+        List<String> ids = NodeCommand.table(nodes, false)
+                .lines()
+                .skip(1)
+                .map(line -> line.substring(0, 3))
+                .toList();
+        assertEquals(List.of("n-2", "n-3", "n-1"), ids);
+    }
+
+    @Test
+    void readCommandsSupportWideOutput() throws Exception {
+        try (TestCluster cluster = new TestCluster(root)) {
+            cluster.init("m1");
+            assertEquals(0, run("token create --role peer").exitCode());
+
+            assertTrue(run("status -o wide").out().contains("SUPPORTS\n"));
+            assertTrue(run("token list -o wide").out().contains("APPROVAL\n"));
+            assertTrue(run("audit -o wide").out().contains("MANAGER\n"));
+            assertTrue(run("node list -o wide").out().contains("RECEIVED/SENT\n"));
+            for (String command : List.of("ipam list", "key list", "operator list", "mesh show")) {
+                CommandResult wide = run(command + " -o wide");
+                assertEquals(0, wide.exitCode(), wide.err());
+                assertEquals(
+                        run(command).out().lines().findFirst(),
+                        wide.out().lines().findFirst());
+            }
+        }
+    }
+
+    private CommandResult run(String line) {
+        return CommandResult.execute((line + " --data " + root.resolve("m1")).split(" ", -1));
+    }
+}

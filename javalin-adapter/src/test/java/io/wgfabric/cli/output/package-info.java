@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.cli.output;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.wgfabric.cli.support;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.javalin.cli;
-
-import org.jspecify.annotations.NullMarked;

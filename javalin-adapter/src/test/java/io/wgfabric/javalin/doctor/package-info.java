@@ -1,4 +1,0 @@
-@NullMarked
-package io.wgfabric.javalin.doctor;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,207 @@
+package io.wgfabric.scale.coexistence;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.cluster.RestClient;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.PingStream;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Verifies that the agent keeps working when firewalls, network managers and other VPNs start on its host. Each case
+ * uses a new peer that is also a subnet router, while another peer continuously pings the peer and its subnet. The
+ * address pool is in 100.64.0.0/10, as in older clusters, because more software conflicts with that range.
+ * docs/NEIGHBOURS.md lists the required packages.
+ */
+@Tag("coexistence")
+final class SoftwareCoexistenceTest extends NamespaceTestBase {
+    private static final Duration PING_INTERVAL = Duration.ofMillis(50);
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(20);
+    private static final String POOL = "100.64.0.0/16";
+
+    private static final int CLOSED_PORT = 5432;
+
+    private final NamespaceHost vpnServer = network.add("vpn", "192.0.2.50");
+    private final NamespaceHost web = network.add("web", "192.0.2.77");
+    private final FabricNode observer;
+
+    SoftwareCoexistenceTest() {
+        super(
+                FabricCluster.of(2, 0).withRoutedNetwork().startEmpty(),
+                "software",
+                "outage",
+                "subnet outage",
+                "final state",
+                "cleartext packets",
+                "doctor");
+        FabricNode firstManager = cluster.createNode(Role.MGMT);
+        firstManager.launch(null, "--pool", POOL);
+        firstManager.awaitReady();
+        cluster.addManager();
+        observer = addPeer("a");
+        vpnServer.nft(
+                "table ip lab-vpn { chain out { type nat hook postrouting priority 100; oifname eth0 masquerade; }; }");
+        vpnServer.sh("sysctl -w net.ipv4.ip_forward=1");
+        List.of(network.backbone(), vpnServer).forEach(host -> installCleartextCounter(host, observer));
+        assertFalse(vpnServer.reaches(observer.v4()));
+        assertTrue(
+                vpnServer.countedPackets(CLEARTEXT_TABLE) > 0
+                        && network.backbone().countedPackets(CLEARTEXT_TABLE) > 0,
+                "cleartext counters must detect unencrypted packets");
+    }
+
+    /** Returns the cases to run. {@code -Dneighbours=UFW,DOCKER} selects a subset. */
+    static Stream<CoexistingSoftware> selectedSoftware() {
+        String selection = System.getProperty("neighbours");
+        return selection == null
+                ? Stream.of(CoexistingSoftware.values())
+                : Stream.of(selection.split(",", -1)).map(CoexistingSoftware::valueOf);
+    }
+
+    @ParameterizedTest
+    @MethodSource("selectedSoftware")
+    void causesNoSilentOutageOrCleartextLeak(CoexistingSoftware software) {
+        software.programs().forEach(program -> assertTrue(Shell.isInstalled(program), program + " is not installed"));
+        int index = cluster.peers().size();
+        NamespaceHost host = addHost("b" + index);
+        software.configFiles()
+                .forEach(configFile -> List.of(host, vpnServer).forEach(each -> each.copyEtcEntry(configFile)));
+        FabricNode node = cluster.addPeer(host);
+        Address printer = addHostBehind(node, "10.20." + index + ".5");
+        advertiseAndApprove(node, Prefix.of(printer, 24));
+        Address secondAddress = software == CoexistingSoftware.IPV6_OFF ? node.v4() : node.v6();
+        assertTrue(
+                becomesReachable(node.v4(), secondAddress, printer),
+                "node and subnet must be reachable before the software starts");
+        installCleartextCounter(host, node);
+        long cleartextBefore = cleartextPackets(host);
+        PingStream nodePings = observer.startPing(node.v4(), PING_INTERVAL)
+                .and(observer.startPing(secondAddress, PING_INTERVAL))
+                .and(node.startPing(observer.v4(), PING_INTERVAL));
+        PingStream subnetPings = observer.startPing(printer, PING_INTERVAL);
+
+        String exports = "export LAB=%s SELF=%s VPN=%s WEB=%s POOL=%s\n"
+                .formatted(host.disk(), host.address(), vpnServer.address(), web.address(), POOL);
+        (software.serverIsOnLink() ? network.backbone() : vpnServer).sh(exports + software.serverScript());
+        host.sh(exports + software.script());
+        Await.sleep(Duration.ofSeconds(5));
+        boolean healthy = becomesReachable(node.v4(), secondAddress, printer) && receivesNetmapUpdate(List.of(node));
+
+        String findings = doctorFindings(host);
+        long leakedPackets = cleartextPackets(host) - cleartextBefore;
+        nodePings.awaitReplies(10);
+        Duration outage = nodePings.stop().longestOutage();
+        table.addRow(
+                software.title(),
+                outage,
+                subnetPings.stop().longestOutage(),
+                healthy ? "healthy" : "down",
+                leakedPackets,
+                findings);
+        assertEquals(0, leakedPackets);
+        checkLatency("outage when " + software + " starts", 2, outage);
+        assertTrue(healthy || (software.blocksTraffic() && findings.contains("firewall")), findings);
+    }
+
+    @Test
+    void reportsClonedDataDirectoryOnBothHosts() {
+        FabricNode node = addPeer("original");
+        FabricNode clone = cluster.createNode(Role.PEER, addHost("clone"));
+        long cleartextBefore = cleartextPackets(node.host());
+        clone.host().sh("cp -a $1 $2", node.host().dataDirectory(), clone.host().dataDirectory());
+        PingStream pings = observer.startPing(node.v4(), PING_INTERVAL);
+        clone.restart();
+        Duration detectionTime = await(
+                "doctor to report the clone on both hosts",
+                () -> Stream.of(node, clone)
+                        .allMatch(each -> doctorFindings(each.host()).contains("two places")));
+        table.addRow(
+                "cloned data directory",
+                pings.stop(),
+                "-",
+                "reported after " + Durations.format(detectionTime),
+                cleartextPackets(node.host()) - cleartextBefore,
+                doctorFindings(clone.host()));
+        assertEquals(cleartextBefore, cleartextPackets(node.host()));
+    }
+
+    @Test
+    void rejectsSharedSocketDirectoryBeforeUsingToken() {
+        FabricNode second = cluster.createNode(Role.PEER, addHost("second"));
+        second.host()
+                .setWrapper(Shell.args(
+                        "sh",
+                        "-c",
+                        "mount --bind $0 /run/wireguard && exec \"$@\"",
+                        observer.host().socketDirectory()));
+        JoinToken token = cluster.createToken(Role.PEER, 1);
+        second.launch(token);
+        if (network.kernelHasWireGuard()) {
+            // The kernel backend has no sockets, so there is nothing to conflict with.
+            second.awaitReady();
+            second.machine().awaitPing(observer.v4());
+            return;
+        }
+        assertEquals(1, second.machine().awaitExit());
+        assertEquals(
+                0, cluster.runCliJson("token", "show", token.id()).path("used").asInt());
+        assertTrue(observer.reaches(cluster.manager().v4()));
+        table.addRow("two namespaces share /run/wireguard", "-", "-", "rejected", "-", second.tailOutput(1));
+    }
+
+    @AfterEach
+    void powerOffHosts() {
+        vpnServer.powerOff();
+        cluster.peers().stream()
+                .filter(node -> node != observer)
+                .forEach(node -> node.host().powerOff());
+    }
+
+    /** Returns whether the targets respond in time to both ping and TCP, because many firewalls allow only ping. */
+    private boolean becomesReachable(Address... targets) {
+        return Await.poll(
+                RECOVERY_TIMEOUT,
+                () -> observer.reaches(targets)
+                        && Stream.of(targets)
+                                .allMatch(target -> observer.host().isConnectionRefused(target, CLOSED_PORT)));
+    }
+
+    /**
+     * Returns the cleartext packet count. Software that reloads the whole ruleset deletes the host's counter, but not
+     * the one on the underlay network.
+     */
+    private long cleartextPackets(NamespaceHost host) {
+        return network.backbone().countedPackets(CLEARTEXT_TABLE) + host.countedPackets(CLEARTEXT_TABLE);
+    }
+
+    /** Returns the problems that {@code fabric doctor} reports on a host. */
+    private static String doctorFindings(NamespaceHost host) {
+        return RestClient.parseJson(
+                        host.runProgram(List.of("doctor", "-o", "json")).out())
+                .valueStream()
+                .filter(finding -> !finding.path("result").asString().equals("ok"))
+                .map(finding -> finding.path("found").asString() + ": "
+                        + finding.path("mend").asString())
+                .collect(Collectors.joining("; "));
+    }
+}

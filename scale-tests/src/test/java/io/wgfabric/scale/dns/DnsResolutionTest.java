@@ -1,0 +1,217 @@
+package io.wgfabric.scale.dns;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Verifies that cluster DNS names resolve on hosts with each kind of system resolver. Requires curl, dig, dnsmasq,
+ * D-Bus and NetworkManager. The other resolver packages conflict with each other, so each is downloaded and unpacked
+ * for one host only.
+ */
+@Tag("dns")
+final class DnsResolutionTest extends NamespaceTestBase {
+    private static final int RECORDS = 990;
+    private static final String PUBLIC_DNS = "192.0.2.53";
+    private static final String START_DBUS = "mkdir -p /run/dbus /run/systemd; dbus-daemon --system --fork\n";
+    private static final String RESOLVCONF_SETUP = """
+        mkdir -p /run/resolvconf/interface; ln -sf /run/resolvconf/resolv.conf /etc/resolv.conf; touch /run/resolvconf/enable-updates
+        echo nameserver $1 | resolvconf -a eth0.dhcp
+        """;
+
+    /**
+     * The setup script of each host, keyed by Debian package name. A script returns once the host uses the public DNS
+     * server.
+     */
+    private static final Map<String, String> RESOLVER_SETUP = new TreeMap<>(Map.of(
+            "systemd-resolved",
+            "useradd -r systemd-resolve || :\n" + START_DBUS + """
+        ln -sf /run/systemd/resolve/stub-resolv.conf /etc/resolv.conf
+        /lib/systemd/systemd-resolved >/run/resolved.log 2>&1 &
+        until resolvectl dns eth0 $1; do sleep 0.1; done
+        """,
+            "network-manager",
+            START_DBUS + """
+        printf '[main]\\ndns=dnsmasq\\nrc-manager=file\\n[global-dns-domain-*]\\nservers=%s\\n' $1 >/etc/NetworkManager/NetworkManager.conf
+        NetworkManager --no-daemon --state-file=/run/state >/run/manager.log 2>&1 &
+        until nmcli general reload dns-full; do sleep 0.1; done
+        """,
+            "resolvconf",
+            RESOLVCONF_SETUP,
+            "openresolv",
+            RESOLVCONF_SETUP,
+            "libc-bin",
+            "echo nameserver $1 >/etc/resolv.conf"));
+
+    private final FabricNode db = addPeer("db");
+    private final Map<String, FabricNode> nodes = new TreeMap<>();
+
+    DnsResolutionTest() {
+        super(2, "resolver", "managers", "program", "names", "ms per name, including startup");
+        String startDnsmasq = "dnsmasq -R -h -u root -x /run/dnsmasq.pid --address=/#/ --address=/$1/$2";
+        network.add("public", PUBLIC_DNS).sh(startDnsmasq, "www.example.org", "192.0.2.80");
+        db.host().sh(startDnsmasq, "wiki.corp.example", "10.3.1.80");
+        RESOLVER_SETUP.forEach((resolver, script) -> {
+            NamespaceHost host = addHost("h" + nodes.size());
+            host.installPackage(resolver);
+            host.sh(script, PUBLIC_DNS);
+            await(
+                    resolver + " to resolve a public name",
+                    () -> host.run("dig", "+short", "www.example.org").out().equals("192.0.2.80\n"));
+            nodes.put(resolver, cluster.addPeer(host));
+        });
+    }
+
+    /** Returns the nodes whose resolver forwards queries to the agent. */
+    private List<FabricNode> nodesUsingAgentDns() {
+        return nodes.values().stream()
+                .filter(node -> node != nodes.get("libc-bin"))
+                .toList();
+    }
+
+    private static void awaitOutput(Collection<FabricNode> hosts, String command, Object expected) {
+        for (FabricNode node : hosts) {
+            await(
+                    command + " on " + node + " to print '" + expected + "'",
+                    () -> node.host().sh(command + " | sed '$!d; s/ .*//'").equals(expected.toString()));
+        }
+    }
+
+    @AfterEach
+    void assertPublicNamesStillResolve() {
+        nodes.values()
+                .forEach(node -> assertTrue(
+                        node.host().sh("getent ahostsv4 www.example.org").startsWith("192.0.2.80 ")));
+    }
+
+    @Order(1)
+    @Test
+    void dnsTracksJoinRenameAndRemoval() {
+        FabricNode late = addPeer("late");
+        awaitOutput(nodes.values(), "getent ahostsv4 late", late.v4());
+        awaitOutput(nodesUsingAgentDns(), "dig +short AAAA late.fabric.internal", late.v6());
+        late.overlayAddresses()
+                .forEach(address -> awaitOutput(
+                        nodesUsingAgentDns(),
+                        "dig +short -x " + address + " | grep internal",
+                        "late.fabric.internal."));
+        cluster.runCliJson("node", "rename", "late", "later");
+        awaitOutput(nodesUsingAgentDns(), "dig +short +tcp later.fabric.internal", late.v4());
+        awaitOutput(nodes.values(), "getent ahostsv4 late", "");
+        cluster.runCliJson("node", "remove", "later", "--keep-token");
+        awaitOutput(nodes.values(), "getent ahostsv4 later", "");
+    }
+
+    @Order(2)
+    @Test
+    void forwardsPrivateDomainToUpstream() {
+        awaitOutput(nodesUsingAgentDns(), "dig +short wiki.corp.example", "");
+        cluster.runCliJson(
+                "dns", "upstream", "corp.example", db.v4() + ":54", db.v4().toString());
+        awaitOutput(nodesUsingAgentDns(), "getent ahostsv4 wiki.corp.example", "10.3.1.80");
+        cluster.runCliJson("dns", "upstream", "corp.example", "none");
+        awaitOutput(nodesUsingAgentDns(), "dig +short wiki.corp.example", "");
+    }
+
+    @Order(3)
+    @Test
+    void resolvesManyRecordsWithAndWithoutManagers() {
+        IntStream.range(0, RECORDS)
+                .forEach(n -> cluster.restClient()
+                        .sendWithRetry("POST", "/v1/dns/records", Map.of("name", "r" + n, "target", "db")));
+        awaitOutput(nodes.values(), "getent ahostsv4 r" + (RECORDS - 1), db.v4());
+        resolveAllRecords("up");
+        cluster.managers().forEach(FabricNode::kill);
+        resolveAllRecords("down");
+        cluster.restart(cluster.managers());
+    }
+
+    @Order(4)
+    @Test
+    void spokeQueriesHubAndUsesCacheWhileHubsAreDown() {
+        cluster.runCliJson("mesh", "set", "--topology", "hub");
+        awaitOutput(nodes.values(), "grep -c db.fabric /etc/hosts", 0);
+        awaitOutput(nodesUsingAgentDns(), "getent ahostsv4 db.fabric.internal", db.v4());
+        cluster.managers().forEach(FabricNode::kill);
+        awaitOutput(nodesUsingAgentDns(), "getent ahostsv4 db.fabric.internal", db.v4());
+        cluster.restart(cluster.managers());
+    }
+
+    @Order(5)
+    @Test
+    void hostsFileEntriesSurviveAgentCrash() {
+        nodes.values().forEach(FabricNode::kill);
+        awaitOutput(nodes.values(), "getent ahostsv4 m1", cluster.manager().v4());
+    }
+
+    @Order(6)
+    @Test
+    void leavingRemovesDnsConfiguration() {
+        nodes.values().forEach(node -> node.runCli("peer", "leave"));
+        awaitOutput(nodes.values(), "grep -r fabric /etc/hosts /etc/resolv.conf /etc/NetworkManager/dnsmasq.d", "");
+    }
+
+    private void resolveAllRecords(String managerState) {
+        List<String> names = IntStream.range(0, RECORDS)
+                .mapToObj(n -> "r" + n + ".fabric.internal")
+                .toList();
+        nodes.forEach((resolver, node) -> {
+            // A host without a local resolver does not know the agent's DNS server, so pass it to dig.
+            String server = nodesUsingAgentDns().contains(node) ? "" : " -p 51818 @" + node.v4();
+            Map<String, List<String>> programs = Map.of(
+                    "getent",
+                    List.of("getent", "ahostsv4"),
+                    "dig",
+                    List.of(("dig +short" + server).split(" ", -1)),
+                    "Java",
+                    JvmCommands.forMainClass(HostnameLookupMain.class));
+            new TreeMap<>(programs).forEach((program, command) -> {
+                long start = System.nanoTime();
+                String output = node.host().sh("\"$@\"", command, names);
+                table.addRow(
+                        resolver,
+                        managerState,
+                        program,
+                        RECORDS,
+                        "%.2f".formatted(Durations.since(start).toNanos() / 1e6 / RECORDS));
+                assertEquals(
+                        RECORDS,
+                        output.lines()
+                                .filter(line -> line.matches(db.v4() + "( +STREAM.*)?"))
+                                .count(),
+                        program + " with " + resolver);
+            });
+            assertEquals(
+                    7,
+                    node.run("curl", "-s", "--noproxy", "*", "http://db:9/").status(),
+                    "curl must resolve the name and then fail to connect");
+        });
+    }
+
+    /** Prints the address of each hostname argument. */
+    static final class HostnameLookupMain {
+        private HostnameLookupMain() {}
+
+        public static void main(String[] names) throws IOException {
+            for (String name : names) {
+                System.out.println(InetAddress.getByName(name).getHostAddress());
+            }
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package io.wgfabric.scale.roaming;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Verifies that a manager and two peers reconnect after one of their hosts abruptly changes its IP address. */
+abstract class AbstractAddressChangeTest extends NamespaceTestBase {
+    /** {@code -Daddress.rounds=20} produces the table in docs/NEIGHBOURS.md. */
+    private static final int ROUNDS = Integer.getInteger("address.rounds", 3);
+
+    private static final String MANAGER_HOSTNAME = "managers.example";
+
+    private final FabricNode manager = cluster.createNode(Role.MGMT);
+    private final List<NamespaceHost> hosts = List.of(manager.host(), addHost("a"), addHost("b"));
+    private final boolean useHostname;
+    private int addressChanges;
+
+    AbstractAddressChangeTest(boolean useHostname) {
+        super(
+                FabricCluster.of(1, 2).withRoutedNetwork().startEmpty(),
+                "moved node",
+                "by hostname",
+                "full mesh, max",
+                "netmap received, median",
+                "max");
+        this.useHostname = useHostname;
+        hosts.forEach(host -> host.setHostsEntry(MANAGER_HOSTNAME, manager.address()));
+        manager.launch(
+                null,
+                "--advertise",
+                useHostname ? MANAGER_HOSTNAME : manager.address().toString());
+        manager.awaitReady();
+        hosts.stream().skip(1).forEach(cluster::addPeer);
+        installCleartextCounter(network.backbone(), manager);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a", "m1"})
+    void reconnectsAfterAddressChange(String nodeName) {
+        List<Duration> dataPlaneTimes = new ArrayList<>();
+        List<Duration> controlPlaneTimes = new ArrayList<>();
+        for (int round = 0; round < ROUNDS; round++) {
+            network.changeAddress(cluster.node(nodeName).host(), Address.parse("203.0.113." + ++addressChanges));
+            hosts.forEach(host -> host.setHostsEntry(MANAGER_HOSTNAME, manager.address()));
+            long start = System.nanoTime();
+            dataPlaneTimes.add(cluster.awaitMesh().requireComplete().elapsed());
+            assertTrue(receivesNetmapUpdate(cluster.nodes()));
+            controlPlaneTimes.add(Durations.since(start));
+        }
+        table.addRow(
+                nodeName,
+                useHostname,
+                Durations.max(dataPlaneTimes),
+                Durations.median(controlPlaneTimes),
+                Durations.max(controlPlaneTimes));
+        checkLatency("reconnect after an address change of " + nodeName, 10, Durations.max(controlPlaneTimes));
+        assertEquals(0, network.backbone().countedPackets(CLEARTEXT_TABLE));
+    }
+}

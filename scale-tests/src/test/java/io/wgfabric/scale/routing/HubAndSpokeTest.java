@@ -1,0 +1,159 @@
+package io.wgfabric.scale.routing;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.machine.Shell;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests the hub-and-spoke topology with three managers as hubs and two spokes, one of which is a subnet router. */
+@Tag("routing")
+final class HubAndSpokeTest extends NamespaceTestBase {
+    private final FabricNode spoke = addPeer("s1");
+    private final FabricNode router = addPeer("s2");
+    private final Address printer = addHostBehind(router, "10.3.1.2");
+
+    HubAndSpokeTest() {
+        super(3, "scenario", "result");
+        switchTopology("hub");
+    }
+
+    private void switchTopology(String topology) {
+        cluster.runCliJson("mesh", "set", "--topology", topology);
+        boolean direct = topology.equals("mesh");
+        await(
+                "the " + topology + " topology to take effect",
+                () -> spoke.isDirect(router) == direct
+                        && router.isDirect(spoke) == direct
+                        && spoke.reaches(router.v4()));
+    }
+
+    /** Pings between the spokes during an event, over IPv4 in one direction and IPv6 in the other. */
+    private PingStats pingDuring(String scenario, Runnable event) {
+        PingStats stats =
+                spoke.startPing(router.v4()).and(router.startPing(spoke.v6())).measureDuring(event);
+        table.addRow(scenario, stats);
+        return stats;
+    }
+
+    /** Returns the hub through which the spoke routes the address pools. */
+    private Optional<FabricNode> activeHub() {
+        return cluster.managers().stream()
+                .filter(hub -> spoke.allowedIps(hub).stream().anyMatch(prefix -> prefix.contains(router.v4())))
+                .findFirst();
+    }
+
+    @Order(1)
+    @Test
+    void spokesCommunicateThroughHub() {
+        assertEquals(
+                0,
+                pingDuring("steady state", () -> Await.sleep(Duration.ofSeconds(3)))
+                        .lost());
+    }
+
+    @Order(2)
+    @Test
+    void approvedSpokeSubnetIsReachableThroughHub() {
+        router.runCli("peer", "offer", "10.3.1.0/24");
+        assertFalse(spoke.reaches(printer));
+        approveRoutes(router, "10.3.1.0/24");
+        table.addRow("spoke subnet route approved", spoke.machine().awaitPing(printer));
+        assertEquals(
+                0,
+                spoke.startPing(printer)
+                        .measureDuring(() -> cluster.rotateKeys(router))
+                        .lost());
+    }
+
+    @Order(3)
+    @Test
+    void spokeCannotAddRouteToUnapprovedSubnet() {
+        FabricNode hub = cluster.manager();
+        Address unapprovedHost =
+                network.addBehind(hub.host(), "secret", "10.4.1.2").address();
+        String allowed = String.join(",", Shell.args(spoke.allowedIps(hub), unapprovedHost));
+        pingDuring("route to an unapproved subnet", () -> {
+            spoke.host()
+                    .sh(
+                            "ip route replace $1 dev wgf0; wg set wgf0 peer $2 allowed-ips $3",
+                            unapprovedHost,
+                            hub.publicKey(),
+                            allowed);
+            assertFalse(spoke.reaches(unapprovedHost));
+        });
+    }
+
+    @Order(4)
+    @Test
+    void keyRotationLosesNoPackets() {
+        assertEquals(
+                0,
+                pingDuring("spoke key rotation", () -> cluster.rotateKeys(spoke))
+                        .lost());
+        assertEquals(
+                0,
+                pingDuring(
+                                "hub key rotation",
+                                () -> cluster.rotateKeys(activeHub().orElseThrow()))
+                        .lost());
+    }
+
+    @Order(5)
+    @Test
+    void failsOverToAnotherHubAndBack() {
+        FabricNode primaryHub = activeHub().orElseThrow();
+        // Both ends switch hubs after three lost echo requests and 8 s without traffic.
+        checkLatency(
+                "hub failover",
+                20,
+                pingDuring("hub disconnected", primaryHub::disconnect).longestOutage());
+        pingDuring("hub reconnected", () -> {
+            primaryHub.reconnect();
+            await(
+                    "the spoke to fail back to the original hub",
+                    () -> activeHub().equals(Optional.of(primaryHub)));
+        });
+    }
+
+    @Order(6)
+    @Test
+    void switchesTopologyUnderTraffic() {
+        checkLatency(
+                "switch from hub to mesh",
+                2,
+                pingDuring("switch from hub to mesh", () -> switchTopology("mesh"))
+                        .longestOutage());
+        checkLatency(
+                "switch from mesh to hub",
+                2,
+                pingDuring("switch from mesh to hub", () -> switchTopology("hub"))
+                        .longestOutage());
+    }
+
+    @Order(7)
+    @Test
+    void quarantinedSpokeIsIsolated() {
+        Set<Address> addresses = new HashSet<>(spoke.overlayAddresses());
+        cluster.managers().forEach(hub -> addresses.add(hub.v4()));
+        cluster.runCliJson("node", "quarantine", router.name(), "--reason", "suspicious traffic");
+        table.addRow(
+                "spoke quarantined",
+                await(
+                        "the quarantined spoke to be isolated",
+                        () -> router.unreachable(addresses).equals(addresses) && !spoke.reaches(printer)));
+        cluster.runCliJson("node", "release", router.name());
+        spoke.machine().awaitPing(router.v4());
+    }
+}

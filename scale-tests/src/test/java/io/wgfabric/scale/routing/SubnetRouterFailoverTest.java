@@ -1,0 +1,110 @@
+package io.wgfabric.scale.routing;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.scale.support.NamespaceTestBase;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Durations;
+import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Verifies that traffic to a site with two subnet routers fails over when the active router fails. */
+@Tag("routing")
+final class SubnetRouterFailoverTest extends NamespaceTestBase {
+    /** {@code -Dsite.rounds=20} runs the test at full scale. */
+    private static final int ROUNDS = Integer.getInteger("site.rounds", 2);
+
+    private static final String SITE_SUBNET = "10.3.1.0/24";
+    private static final Address PRINTER = Address.parse("10.3.1.9");
+
+    private final FabricNode client = addPeer("client");
+    private final List<FabricNode> routers = new ArrayList<>(List.of(addPeer("r1"), addPeer("r2")));
+    private final NamespaceHost lan = addHost("lan");
+
+    SubnetRouterFailoverTest() {
+        super(1, "active router", "rounds", "median outage", "max outage", "packets lost on recovery");
+        lan.sh("ip link del eth0; ip link add switch up type bridge; ip addr add $1/24 dev switch", PRINTER);
+        for (FabricNode router : routers) {
+            Shell.runChecked(
+                    "sh",
+                    "-c",
+                    "ip -n $0 link add $1 up master switch type veth peer name lan netns $2",
+                    lan.namespace(),
+                    router.name(),
+                    router.host().namespace());
+            router.host().sh("ip addr add 10.3.1.$1/24 dev lan; ip link set lan up", routers.indexOf(router) + 1);
+            router.runCli("peer", "offer", SITE_SUBNET);
+            System.out.print(
+                    cluster.manager().runCli("node", "routes", router, "--approve", SITE_SUBNET, "--same-site"));
+        }
+        client.machine().awaitPing(PRINTER);
+    }
+
+    private void runFailoverRounds(
+            String fault, int targetSeconds, Consumer<FabricNode> injectFault, Consumer<FabricNode> repair) {
+        List<Duration> outages = new ArrayList<>();
+        int lost = 0;
+        for (int round = 0; round < ROUNDS; round++) {
+            FabricNode activeRouter = routers.get(0);
+            outages.add(client.startPing(PRINTER)
+                    .measureDuring(() -> {
+                        injectFault.accept(activeRouter);
+                        await("the standby router to take over", this::hasFailedOver);
+                    })
+                    .longestOutage());
+            lost += client.startPing(PRINTER)
+                    .measureDuring(() -> {
+                        repair.accept(activeRouter);
+                        client.machine().awaitPing(activeRouter.v4());
+                    })
+                    .lost();
+            assertTrue(hasFailedOver(), "route must not fail back to the recovered router");
+            Collections.reverse(routers);
+        }
+        table.addRow(fault, ROUNDS, Durations.median(outages), Durations.max(outages), lost);
+        checkLatency("failover when a subnet router " + fault, targetSeconds, Durations.max(outages));
+        assertEquals(0, lost);
+    }
+
+    /** Returns whether the site is routed through the standby router, possibly over a relay. */
+    private boolean hasFailedOver() {
+        return cluster.manager().allowedIps(routers.get(1)).contains(Prefix.parse(SITE_SUBNET));
+    }
+
+    @Order(1)
+    @Test
+    void failsOverOnLanLinkFailure() {
+        runFailoverRounds(
+                "loses its LAN link",
+                10,
+                router -> lan.sh("ip link set $1 down", router),
+                router -> lan.sh("ip link set $1 up", router));
+    }
+
+    @Order(2)
+    @Test
+    void failsOverWhenRouterIsQuarantined() {
+        runFailoverRounds(
+                "is quarantined",
+                5,
+                router -> cluster.runCliJson("node", "quarantine", router.name(), "--reason", "suspicious"),
+                router -> cluster.runCliJson("node", "release", router.name()));
+    }
+
+    @Order(3)
+    @Test
+    void failsOverWhenRouterLosesPower() {
+        runFailoverRounds("loses power", 15, router -> router.host().powerOff(), FabricNode::restart);
+    }
+}

@@ -1,0 +1,144 @@
+package io.wgfabric.scale.support;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.scale.report.LatencyTarget;
+import io.wgfabric.scale.report.MarkdownTable;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.netns.NamespaceHost;
+import io.wgfabric.simulation.netns.NamespaceNetwork;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/**
+ * Base class for end-to-end tests that run in order on one cluster in network namespaces and print a results table.
+ * Requires root and nft.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+public abstract class NamespaceTestBase {
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    /** The name of the nftables table that {@link #installCleartextCounter} creates. */
+    protected static final String CLEARTEXT_TABLE = "lab-clear";
+
+    protected final FabricCluster cluster;
+    protected final NamespaceNetwork network;
+    protected final MarkdownTable table;
+    private int hostCount;
+
+    protected NamespaceTestBase(int managers, String... headings) {
+        this(FabricCluster.of(managers, 0).withRoutedNetwork().start(), headings);
+    }
+
+    protected NamespaceTestBase(FabricCluster cluster, String... headings) {
+        this.cluster = cluster;
+        network = cluster.network();
+        table = new MarkdownTable(headings);
+    }
+
+    @AfterAll
+    final void tearDown() {
+        System.out.println(table + "Logs: " + cluster.logDirectory());
+        cluster.close();
+    }
+
+    /** Adds a host in 198.51.100.0/24, a subnet without managers. */
+    protected final NamespaceHost addHost(String name) {
+        return network.add(name, "198.51.100." + ++hostCount);
+    }
+
+    protected final FabricNode addPeer(String name) {
+        return cluster.addPeer(addHost(name));
+    }
+
+    /** Adds a host without an agent behind a node. The host has no default route, so it can reply only to that node. */
+    protected final Address addHostBehind(FabricNode router, String address) {
+        NamespaceHost host = network.addBehind(router.host(), "behind" + ++hostCount, address);
+        network.restrictToRouter(host);
+        return host.address();
+    }
+
+    /** Advertises subnet routes from a node and approves them. */
+    protected final void advertiseAndApprove(FabricNode router, Object subnets) {
+        router.runCli("peer", "offer", subnets);
+        approveRoutes(router, subnets);
+    }
+
+    protected final void approveRoutes(FabricNode router, Object subnets) {
+        cluster.runCliJson("node", "routes", router.name(), "--approve", subnets.toString());
+    }
+
+    /** Adds a DNS record and returns whether all of the nodes receive the change before the timeout. */
+    protected final boolean receivesNetmapUpdate(List<FabricNode> nodes) {
+        String name = "news" + System.nanoTime();
+        cluster.runCliJson("dns", "add", name, "CNAME", "m1");
+        return Await.poll(
+                TIMEOUT,
+                () -> nodes.stream()
+                        .allMatch(node ->
+                                TestFiles.read(node.host().dataDirectory().resolve("netmap.jws"), 0)
+                                                .contains(name)
+                                        || node.host().readFile("/etc/hosts").contains(name)));
+    }
+
+    /**
+     * Counts packets with overlay addresses that cross the underlay network, or leave a host, outside the WireGuard
+     * tunnels.
+     */
+    protected final void installCleartextCounter(NamespaceHost host, FabricNode node) {
+        String hook = host == network.backbone() ? "prerouting priority -400" : "postrouting priority 400";
+        host.nft("""
+        table inet lab-clear {
+          chain seen {
+            type filter hook %3$s; oifname { "lo", "wgf0", "wgf1" } accept
+            ip saddr %1$s counter; ip daddr %1$s counter; ip6 saddr %2$s counter; ip6 daddr %2$s counter
+          }
+        }
+        """.formatted(Prefix.of(node.v4(), 16), Prefix.of(node.v6(), 48), hook));
+    }
+
+    protected static Duration await(String description, BooleanSupplier condition) {
+        return Await.until(description, TIMEOUT, condition);
+    }
+
+    /** Adds a device named after the host and returns the path of its configuration file on that host. */
+    protected final Path addDevice(NamespaceHost host, String file, String... options) {
+        Path path = host.disk().resolve(file);
+        cluster.manager().runCli("device", "add", host.name(), "--out", path, List.of(options));
+        return path;
+    }
+
+    /**
+     * Brings up a configuration with wg-quick. If the host has no resolvconf, a stub script records the name server.
+     * The older wireguard-go is preferred if installed because, like the kernel, it replies from the address that a
+     * packet was sent to.
+     */
+    protected static void wgQuickUp(NamespaceHost host, Path file) {
+        host.sh("""
+                mkdir -p /run/bin; echo '#!/bin/sh
+                [ $1 != -a ] || cat >/run/resolv.conf' >/run/bin/resolvconf; chmod +x /run/bin/resolvconf
+                ! command -v wireguard-go-2022 >/dev/null || export WG_QUICK_USERSPACE_IMPLEMENTATION=wireguard-go-2022
+                PATH=$PATH:/run/bin wg-quick up $1 >/run/up.log 2>&1 || { cat /run/up.log >&2; exit 1; }
+                """, file);
+    }
+
+    protected final Address addressOf(NamespaceHost device) {
+        return Address.parse(cluster.runCliJson("node", "show", device.name())
+                .at("/addresses/0")
+                .asString());
+    }
+
+    protected static void checkLatency(String name, int targetSeconds, Duration measured) {
+        LatencyTarget.check(name, Duration.ofSeconds(targetSeconds), measured);
+    }
+}

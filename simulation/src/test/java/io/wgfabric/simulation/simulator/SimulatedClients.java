@@ -1,0 +1,157 @@
+package io.wgfabric.simulation.simulator;
+
+import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.stack.PendingQuery;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Simulates clients and checks the responses that they receive. An acknowledged command must be committed exactly once,
+ * and a read must observe everything committed before it started. The checks run outside the simulated process, after
+ * the step that produced the response.
+ */
+final class SimulatedClients {
+    private static final Duration TIMEOUT = Duration.ofMillis(1_500);
+
+    private final SimulatedCluster cluster;
+    private final ArrayDeque<Runnable> pendingChecks = new ArrayDeque<>();
+    /** The log index of each opaque command, by command ID. */
+    private final Map<Long, Long> indexByCommand = new HashMap<>();
+
+    private long scannedIndex;
+    private long commandCount;
+    private int acknowledged;
+    private int reads;
+    private int changes;
+
+    SimulatedClients(SimulatedCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    int acknowledged() {
+        return acknowledged;
+    }
+
+    int reads() {
+        return reads;
+    }
+
+    int changes() {
+        return changes;
+    }
+
+    /**
+     * Submits a command to a member. Must be called from within the member's process.
+     *
+     * @param onAcknowledged runs when the client learns that the command is committed
+     */
+    void submit(
+            SimulatedRaftMember member, SimulatedProcess process, SplittableRandom random, Runnable onAcknowledged) {
+        if (cluster.profile().fullStack()) {
+            cluster.workload().submit(cluster, process, member, random, pendingChecks, onAcknowledged);
+            return;
+        }
+        long commandId = ++commandCount;
+        byte[] command =
+                ByteBuffer.allocate(8 + random.nextInt(12)).putLong(commandId).array();
+        CompletableFuture<byte[]> unused = process.requests()
+                .append(command, TIMEOUT)
+                .whenComplete((response, failure) -> {
+                    if (failure == null) {
+                        pendingChecks.add(() -> acknowledged(commandId));
+                        pendingChecks.add(onAcknowledged);
+                    }
+                });
+    }
+
+    private void acknowledged(long commandId) {
+        acknowledged++;
+        scanLog();
+        InvariantViolationException.check(
+                indexByCommand.containsKey(commandId),
+                "command " + commandId + " was acknowledged but is not committed");
+    }
+
+    /** Checks that each command appears in the log at most once, regardless of retransmissions. */
+    private void scanLog() {
+        RaftSafetyChecker raft = cluster.raftChecker();
+        while (scannedIndex < raft.commitIndex()) {
+            RaftEntry entry = raft.committedAt(++scannedIndex);
+            if (entry.kind() == RaftEntry.Kind.COMMAND) {
+                Long previousIndex =
+                        indexByCommand.put(ByteBuffer.wrap(entry.data()).getLong(), scannedIndex);
+                InvariantViolationException.check(
+                        previousIndex == null,
+                        "duplicate command at log indexes " + previousIndex + " and " + scannedIndex);
+            }
+        }
+    }
+
+    void read(SimulatedRaftMember member, SimulatedProcess process) {
+        long minIndex = cluster.raftChecker().commitIndex();
+        long minRevision = cluster.workload().acknowledgedRevision();
+        CompletableFuture<Void> unused = process.requests()
+                .query(PendingQuery.Kind.READ, "", TIMEOUT)
+                .whenComplete((ignored, failure) -> {
+                    if (failure == null) {
+                        long applied = process.applier().appliedIndex();
+                        long observedRevision =
+                                process.replica().state().revision().number();
+                        pendingChecks.add(() -> {
+                            checkRead(member.id(), applied, minIndex);
+                            InvariantViolationException.check(
+                                    observedRevision >= minRevision,
+                                    "stale read on " + member.id() + ": missed acknowledged revision " + minRevision);
+                        });
+                    }
+                });
+    }
+
+    private void checkRead(String member, long applied, long minIndex) {
+        reads++;
+        InvariantViolationException.check(
+                applied >= minIndex,
+                "stale read on " + member + ": observed index " + applied + ", but index " + minIndex
+                        + " was already committed");
+    }
+
+    /** Requests a membership change. */
+    void changeMembership(SimulatedProcess process, PendingQuery.Kind kind, String memberId) {
+        CompletableFuture<Void> unused = process.requests()
+                .query(kind, memberId, TIMEOUT)
+                .whenComplete((ignored, failure) -> {
+                    if (failure == null) {
+                        changes++;
+                    }
+                });
+    }
+
+    /** Checks the responses that clients received during the last step. */
+    void runPendingChecks() {
+        Runnable check = pendingChecks.poll();
+        while (check != null) {
+            check.run();
+            check = pendingChecks.poll();
+        }
+    }
+
+    /** Notifies clients and agents that a member has crashed and will not respond. */
+    void onCrash(String member) {
+        if (cluster.profile().fullStack()) {
+            cluster.workload().onCrash(member);
+            cluster.workload().agents().onManagerCrash(member);
+        }
+    }
+
+    /** Checks the log at the end of the run. */
+    void checkFinalState() {
+        if (!cluster.profile().fullStack()) {
+            scanLog();
+        }
+    }
+}

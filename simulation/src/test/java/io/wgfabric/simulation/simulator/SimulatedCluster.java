@@ -1,0 +1,269 @@
+package io.wgfabric.simulation.simulator;
+
+import io.wgfabric.jgroups.raft.RaftCore;
+import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The members, network, clock and invariant checkers of one simulation run. Not thread-safe, but separate instances may
+ * run concurrently.
+ */
+final class SimulatedCluster {
+    private static final int MAX_MEMBERS = 8;
+
+    private final SimulationProfile profile;
+    private final SplittableRandom random;
+    private final TraceHasher trace = new TraceHasher();
+    private final SimulatedNetwork network = new SimulatedNetwork(trace);
+    private final RaftSafetyChecker raftChecker;
+    private final TreeMap<String, SimulatedRaftMember> members = new TreeMap<>();
+    private final Set<String> ids = new TreeSet<>();
+    private final VoterConfiguration initialVoters;
+    private final FabricWorkload workload;
+    private final SimulatedClients clients;
+    private long now;
+    private int crashes;
+
+    SimulatedCluster(SimulationScenario scenario) {
+        profile = scenario.profile();
+        random = new SplittableRandom(scenario.seed() ^ 0x5bd1e995L);
+        List<String> voters = new ArrayList<>();
+        for (int i = 0; i < profile.initialVoters(); i++) {
+            voters.add("m" + i);
+        }
+        initialVoters = VoterConfiguration.of(voters);
+        raftChecker = new RaftSafetyChecker(RaftEntry.configuration(1, 1, initialVoters));
+        workload = new FabricWorkload(() -> SimulatedManagerClock.trueTime(this), raftChecker::hadSingleVoter);
+        clients = new SimulatedClients(this);
+        for (int i = 0; i < profile.members(); i++) {
+            addMember();
+        }
+        for (SimulatedRaftMember member : members.values()) {
+            member.start(0, random);
+        }
+        notifyConnectivity();
+    }
+
+    private SimulatedRaftMember addMember() {
+        String id = "m" + members.size();
+        SimulatedRaftMember member = new SimulatedRaftMember(id, this, initialVoters.contains(id), random.nextLong());
+        members.put(id, member);
+        ids.add(id);
+        network.add(id);
+        return member;
+    }
+
+    SimulationProfile profile() {
+        return profile;
+    }
+
+    VoterConfiguration initialVoters() {
+        return initialVoters;
+    }
+
+    SimulatedNetwork network() {
+        return network;
+    }
+
+    RaftSafetyChecker raftChecker() {
+        return raftChecker;
+    }
+
+    FabricWorkload workload() {
+        return workload;
+    }
+
+    SimulatedClients clients() {
+        return clients;
+    }
+
+    TraceHasher trace() {
+        return trace;
+    }
+
+    Collection<SimulatedRaftMember> members() {
+        return members.values();
+    }
+
+    Set<String> ids() {
+        return ids;
+    }
+
+    @Nullable SimulatedRaftMember member(String id) {
+        return members.get(id);
+    }
+
+    SimulatedReplica newReplica(String member) {
+        return profile.fullStack()
+                ? new FabricReplica(member, workload, raftChecker)
+                : new HashReplica(member, raftChecker);
+    }
+
+    long now() {
+        return now;
+    }
+
+    int crashes() {
+        return crashes;
+    }
+
+    void advanceTime(long millis) {
+        now += millis;
+    }
+
+    /** Records that a member's process has crashed. */
+    void onCrash(SimulatedRaftMember member) {
+        crashes++;
+        trace.add("end " + member.id());
+        clients.onCrash(member.id());
+    }
+
+    /**
+     * Returns the members that have the entry on disk, whether up or down. A lost disk counts with its former contents.
+     */
+    Set<String> holders(long index, long term) {
+        Set<String> holders = new TreeSet<>();
+        for (SimulatedRaftMember member : members.values()) {
+            if (member.everStored(index, term)) {
+                holders.add(member.id());
+            }
+        }
+        return holders;
+    }
+
+    SimulatedRaftMember randomMember(SplittableRandom actionRandom) {
+        return Objects.requireNonNull(members.get("m" + actionRandom.nextInt(members.size())));
+    }
+
+    /** Returns a random running member, or null if a few attempts find none. */
+    @Nullable SimulatedRaftMember randomLiveMember(SplittableRandom actionRandom) {
+        SimulatedRaftMember member = randomMember(actionRandom);
+        for (int i = 0; i < 3 && !member.isUp(); i++) {
+            member = randomMember(actionRandom);
+        }
+        return member.isUp() ? member : null;
+    }
+
+    @Nullable SimulatedRaftMember leader() {
+        SimulatedRaftMember leader = null;
+        for (SimulatedRaftMember member : members.values()) {
+            SimulatedProcess process = member.process();
+            if (process != null
+                    && process.core().role() == RaftCore.Role.LEADER
+                    && (leader == null || process.core().term() > term(leader))) {
+                leader = member;
+            }
+        }
+        return leader;
+    }
+
+    private static long term(SimulatedRaftMember member) {
+        SimulatedProcess process = member.process();
+        return process == null ? 0 : process.core().term();
+    }
+
+    /**
+     * Runs the threads of a member's process once. The apply and snapshot threads are randomly skipped so that they
+     * lag.
+     */
+    void step(SimulatedRaftMember member, int crashPoint, SplittableRandom actionRandom) {
+        member.run(crashPoint, actionRandom, process -> {
+            process.step();
+            if (actionRandom.nextInt(8) != 0) {
+                process.apply();
+            }
+            if (actionRandom.nextInt(4) != 0) {
+                process.writeSnapshot();
+            }
+        });
+        clients.runPendingChecks();
+    }
+
+    void notifyConnectivity() {
+        for (SimulatedRaftMember member : members.values()) {
+            TreeSet<String> reachable = new TreeSet<>();
+            for (SimulatedRaftMember other : members.values()) {
+                if (other.isUp()
+                        && !network.isBlocked(member.id(), other.id())
+                        && !network.isBlocked(other.id(), member.id())) {
+                    reachable.add(other.id());
+                }
+            }
+            SimulatedProcess process = member.process();
+            if (process != null) {
+                process.setConnected(reachable);
+            }
+        }
+    }
+
+    /**
+     * Destroys a member's disk and adds a member with a new ID. Does nothing unless the other members form a quorum in
+     * every current or pending configuration.
+     */
+    void replace(SimulatedRaftMember victim, SplittableRandom actionRandom) {
+        if (members.size() >= MAX_MEMBERS || victim.isLost()) {
+            return;
+        }
+        if (!isQuorum(id -> !id.equals(victim.id()) && isIntact(id))) {
+            return;
+        }
+        trace.add("lose " + victim.id());
+        victim.destroyDisk(actionRandom);
+        addMember().start(0, actionRandom);
+        notifyConnectivity();
+    }
+
+    /** Erases a member's disk under the same condition as {@link #replace}, but keeps its ID. */
+    void wipe(SimulatedRaftMember victim, SplittableRandom actionRandom) {
+        if (!victim.isLost() && isQuorum(id -> !id.equals(victim.id()) && isIntact(id))) {
+            trace.add("wipe " + victim.id());
+            victim.wipe(actionRandom);
+        }
+    }
+
+    /** Returns whether the selected members form a quorum in every current or pending configuration. */
+    boolean isQuorum(Predicate<String> included) {
+        for (SimulatedRaftMember member : members.values()) {
+            VoterConfiguration voters = member.durable().configuration();
+            long count = voters.voters().stream().filter(included).count();
+            if (!voters.isEmpty() && count < voters.quorumSize()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Returns whether the member still holds all state that it has acknowledged. */
+    boolean isIntact(String id) {
+        SimulatedRaftMember member = members.get(id);
+        return member != null && member.isIntact();
+    }
+
+    /**
+     * Returns whether the members with intact disks still form a quorum. They may not if a delayed voter removal
+     * coincided with a disk loss.
+     */
+    boolean canRecover() {
+        return isQuorum(this::isIntact);
+    }
+
+    String describe() {
+        StringBuilder text = new StringBuilder();
+        for (SimulatedRaftMember member : members.values()) {
+            text.append('\n');
+            SimulatedProcess process = member.process();
+            text.append(process == null ? member.id() + (member.isLost() ? " lost" : " down") : process.toString());
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,97 @@
+package io.wgfabric.simulation.simulator;
+
+import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.presence.ClusterClock;
+import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.state.model.CommandEnvelope;
+import io.wgfabric.core.state.model.FabricState;
+import io.wgfabric.jgroups.raft.RaftCore;
+import io.wgfabric.jgroups.stack.RaftFrame;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+
+/**
+ * The clock of one simulated manager process, which combines a possibly skewed wall clock with time reports from the
+ * other managers. Its envelope timestamps must be kept consistent with {@code ReplicatedFabric}.
+ */
+final class SimulatedManagerClock {
+    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+    /** The interval between time broadcasts. It is shorter than in production because a run simulates only seconds. */
+    private static final long BROADCAST_INTERVAL_MILLIS = 100;
+
+    private final SimulatedCluster cluster;
+    private final SimulatedRaftMember member;
+    private final SimulatedProcess process;
+    private final ClusterClock clusterClock;
+    private long lastBroadcastMillis = -BROADCAST_INTERVAL_MILLIS;
+
+    SimulatedManagerClock(SimulatedCluster cluster, SimulatedRaftMember member, SimulatedProcess process) {
+        this.cluster = cluster;
+        this.member = member;
+        this.process = process;
+        clusterClock = new ClusterClock(this::wallTime, () -> trueTime(cluster), this::status, this::broadcast);
+    }
+
+    /** Returns the true simulated time. */
+    static Instant trueTime(SimulatedCluster cluster) {
+        return START.plusMillis(cluster.now());
+    }
+
+    /**
+     * Returns the local wall clock time. A sole voter's clock is never skewed, because there is nothing to compare it
+     * with.
+     */
+    private Instant wallTime() {
+        boolean soleVoter = process.core().configuration().voters().size() < 2;
+        return soleVoter ? trueTime(cluster) : trueTime(cluster).plus(member.clockSkew());
+    }
+
+    private LogStatus status() {
+        RaftCore core = process.core();
+        boolean isLeader = core.role() == RaftCore.Role.LEADER;
+        return new LogStatus(
+                member.id(),
+                isLeader ? LogStatus.Role.LEADER : LogStatus.Role.FOLLOWER,
+                core.leader(),
+                core.term(),
+                core.commitIndex(),
+                core.commitIndex(),
+                core.configuration().voters(),
+                cluster.ids());
+    }
+
+    private void broadcast(byte[] datagram) {
+        for (String other : cluster.ids()) {
+            if (!other.equals(member.id())) {
+                process.send(other, new RaftFrame.Datagram(datagram));
+            }
+        }
+    }
+
+    void tick() {
+        if (cluster.now() - lastBroadcastMillis >= BROADCAST_INTERVAL_MILLIS) {
+            lastBroadcastMillis = cluster.now();
+            clusterClock.broadcastTime();
+        }
+    }
+
+    void receive(String from, RaftFrame.Datagram datagram) {
+        clusterClock.receive(from, datagram.bytes());
+    }
+
+    CommandEnvelope createEnvelope(Actor actor, RequestId request, Command command) {
+        FabricState state = process.replica().state();
+        Cluster clusterState = state.cluster();
+        if (clusterState == null || clusterState.level() < FeatureLevels.CLUSTER_TIME) {
+            return new CommandEnvelope(clusterClock.instant().truncatedTo(ChronoUnit.MILLIS), actor, request, command);
+        }
+        clusterClock.advanceUptime(state.uptime());
+        Instant time =
+                clusterClock.clusterTime().orElse(CommandEnvelope.UNKNOWN_TIME).truncatedTo(ChronoUnit.MILLIS);
+        return new CommandEnvelope(time, actor, request, command, clusterClock.uptime());
+    }
+}

@@ -1,0 +1,21 @@
+package io.wgfabric.simulation.simulator;
+
+import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.state.model.FabricState;
+
+/** A replica that exposes its state to the simulator's invariant checkers. */
+interface SimulatedReplica extends Replica {
+
+    /** Returns a hash of the state. */
+    long digest();
+
+    /** Returns the state of the real state machine, or an empty state if this replica does not run it. */
+    default FabricState state() {
+        return FabricState.empty();
+    }
+
+    @Override
+    default void onHalt(Throwable cause) {
+        // The simulator has already observed the cause.
+    }
+}

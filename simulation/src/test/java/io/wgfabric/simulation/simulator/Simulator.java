@@ -1,0 +1,62 @@
+package io.wgfabric.simulation.simulator;
+
+import io.wgfabric.core.presence.ClusterClock;
+import io.wgfabric.jgroups.stack.LogApplier;
+import java.util.List;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/** Runs a scenario in the deterministic simulator. Runs are independent and may execute concurrently. */
+public final class Simulator {
+    /** Strong references to the silenced loggers. The JDK loses the level of a garbage-collected logger. */
+    private static final List<Logger> SILENCED_LOGGERS =
+            List.of(Logger.getLogger(LogApplier.class.getName()), Logger.getLogger(ClusterClock.class.getName()));
+
+    static {
+        // They would warn about each of the thousands of injected disk errors and clock skews.
+        SILENCED_LOGGERS.forEach(logger -> logger.setLevel(Level.SEVERE));
+    }
+
+    private Simulator() {}
+
+    /**
+     * Executes all actions, then removes all faults and checks that the cluster recovers. Failures are returned in the
+     * result rather than thrown.
+     */
+    public static SimulationResult run(SimulationScenario scenario) {
+        SimulatedCluster cluster = null;
+        Throwable violation = null;
+        int steps = 0;
+        try {
+            cluster = new SimulatedCluster(scenario);
+            ActionExecutor executor = new ActionExecutor(cluster);
+            for (SimulationAction action : scenario.actions()) {
+                steps++;
+                executor.execute(action);
+            }
+            new RecoveryChecker(cluster).check();
+        } catch (RuntimeException | StackOverflowError e) {
+            violation = e;
+        }
+        return result(scenario, cluster, steps, violation);
+    }
+
+    private static SimulationResult result(
+            SimulationScenario scenario, @Nullable SimulatedCluster cluster, int steps, @Nullable Throwable violation) {
+        if (cluster == null) {
+            return new SimulationResult(scenario.seed(), steps, 0, 0, 0, 0, 0, 0, 0, violation);
+        }
+        return new SimulationResult(
+                scenario.seed(),
+                steps,
+                cluster.now(),
+                cluster.raftChecker().commitIndex(),
+                cluster.crashes(),
+                cluster.raftChecker().elections(),
+                cluster.clients().changes(),
+                cluster.clients().reads(),
+                cluster.trace().hash(),
+                violation);
+    }
+}
