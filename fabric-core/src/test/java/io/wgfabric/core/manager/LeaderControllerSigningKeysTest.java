@@ -70,7 +70,7 @@ class LeaderControllerSigningKeysTest {
     void activatesNewKeyAfterDelay() {
         for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.AUTHORITY}) {
             rotate(key);
-            expectAfter(LeaderController.KEY_ACTIVATION_DELAY.minus(ONE_MILLI), key, 1, 1, 2);
+            expectAfter(SigningKeyController.KEY_ACTIVATION_DELAY.minus(ONE_MILLI), key, 1, 1, 2);
             expectAfter(ONE_MILLI, key, 1, 2, 2);
         }
     }
@@ -78,17 +78,17 @@ class LeaderControllerSigningKeysTest {
     @Test
     void retiresOldNetmapKeyAfterOverlap() {
         rotate(SigningKeyType.CONFIG);
-        expectAfter(LeaderController.KEY_ACTIVATION_DELAY, SigningKeyType.CONFIG, 1, 2, 2);
-        expectAfter(LeaderController.NETMAP_KEY_OVERLAP.minus(ONE_MILLI), SigningKeyType.CONFIG, 1, 2, 2);
+        expectAfter(SigningKeyController.KEY_ACTIVATION_DELAY, SigningKeyType.CONFIG, 1, 2, 2);
+        expectAfter(SigningKeyController.NETMAP_KEY_OVERLAP.minus(ONE_MILLI), SigningKeyType.CONFIG, 1, 2, 2);
         expectAfter(ONE_MILLI, SigningKeyType.CONFIG, 2, 2, 2);
     }
 
     @Test
     void retiresOldCaOnceItsCertificatesCannotBeRenewed() {
         rotate(SigningKeyType.AUTHORITY);
-        expectAfter(LeaderController.KEY_ACTIVATION_DELAY, SigningKeyType.AUTHORITY, 1, 2, 2);
-        assertEquals(Duration.ofDays(37), LeaderController.CA_OVERLAP);
-        expectAfter(LeaderController.CA_OVERLAP.minus(ONE_MILLI), SigningKeyType.AUTHORITY, 1, 2, 2);
+        expectAfter(SigningKeyController.KEY_ACTIVATION_DELAY, SigningKeyType.AUTHORITY, 1, 2, 2);
+        assertEquals(Duration.ofDays(37), SigningKeyController.CA_OVERLAP);
+        expectAfter(SigningKeyController.CA_OVERLAP.minus(ONE_MILLI), SigningKeyType.AUTHORITY, 1, 2, 2);
         expectAfter(ONE_MILLI, SigningKeyType.AUTHORITY, 2, 2, 2);
     }
 
@@ -100,9 +100,9 @@ class LeaderControllerSigningKeysTest {
         for (SigningKeyType key : new SigningKeyType[] {SigningKeyType.TOKEN, SigningKeyType.AUTHORITY}) {
             rotate(key);
         }
-        now = now.plus(LeaderController.KEY_ACTIVATION_DELAY);
+        now = now.plus(SigningKeyController.KEY_ACTIVATION_DELAY);
         controller.tick();
-        now = now.plus(LeaderController.CA_OVERLAP);
+        now = now.plus(SigningKeyController.CA_OVERLAP);
         expectAfter(Duration.ZERO, SigningKeyType.TOKEN, 1, 2, 2);
         expectAfter(Duration.ZERO, SigningKeyType.AUTHORITY, 1, 2, 2);
         expectAfter(lifetime, SigningKeyType.TOKEN, 2, 2, 2);

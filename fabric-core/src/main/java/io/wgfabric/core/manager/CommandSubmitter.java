@@ -1,0 +1,47 @@
+package io.wgfabric.core.manager;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.security.Actor;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.concurrent.CompletionStage;
+
+/** Submits the leader controller's commands. Failures are only logged, because a later tick retries. */
+final class CommandSubmitter {
+    private static final Logger LOGGER = System.getLogger(CommandSubmitter.class.getName());
+
+    private final Fabric fabric;
+    private final InstantSource clock;
+
+    CommandSubmitter(Fabric fabric, InstantSource clock) {
+        this.fabric = fabric;
+        this.clock = clock;
+    }
+
+    /** Returns the time against which a command would be evaluated now. It is never before the time of the view. */
+    Instant commandTime(FabricView view) {
+        Instant now = clock.instant();
+        return now.isBefore(view.time()) ? view.time() : now;
+    }
+
+    CompletionStage<Outcome> submit(String request, Command command) {
+        return fabric.submit(Actor.system("conductor"), new RequestId(request), command)
+                .whenComplete((outcome, failure) -> {
+                    if (failure != null) {
+                        LOGGER.log(Level.DEBUG, "Command {0} was not committed: {1}", request, failure.getMessage());
+                    } else if (outcome instanceof Outcome.Rejected rejected) {
+                        LOGGER.log(
+                                Level.DEBUG,
+                                "{0}: {1}",
+                                request,
+                                rejected.rejection().message());
+                    }
+                });
+    }
+}

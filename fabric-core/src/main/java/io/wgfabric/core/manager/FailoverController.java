@@ -1,0 +1,28 @@
+package io.wgfabric.core.manager;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.core.presence.PresenceTracker;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Submits the commands that {@link FailoverPlanner} plans, one plan at a time. */
+final class FailoverController {
+    private final CommandSubmitter submitter;
+    private final PresenceTracker presence;
+    private CompletionStage<?> pending = CompletableFuture.completedFuture(null);
+
+    FailoverController(CommandSubmitter submitter, PresenceTracker presence) {
+        this.submitter = submitter;
+        this.presence = presence;
+    }
+
+    void reconcile(FabricView view) {
+        if (pending.toCompletableFuture().isDone()) {
+            int sequence = 0;
+            for (Command command : new FailoverPlanner(view, presence).plan()) {
+                pending = submitter.submit("failover:" + view.revision() + ":" + sequence++, command);
+            }
+        }
+    }
+}

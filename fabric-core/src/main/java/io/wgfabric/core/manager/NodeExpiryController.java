@@ -1,0 +1,98 @@
+package io.wgfabric.core.manager;
+
+import io.wgfabric.api.Command.RemoveNode;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.state.InternalCommand.EndQuarantine;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** Removes offline ephemeral nodes and expired devices, and ends expired quarantines. */
+final class NodeExpiryController {
+    private final CommandSubmitter submitter;
+    private final PresenceTracker presence;
+
+    /** When each ephemeral node was last seen in quarantine, during which its heartbeats are deliberately ignored. */
+    private final Map<NodeId, Instant> lastQuarantined = new HashMap<>();
+
+    /** In-flight commands that end quarantines or remove expired devices. */
+    private final Map<NodeId, CompletionStage<?>> pending = new HashMap<>();
+
+    /** The start of this manager's current leadership, by the presence clock. */
+    private @Nullable Instant leaderSince;
+
+    NodeExpiryController(CommandSubmitter submitter, PresenceTracker presence) {
+        this.submitter = submitter;
+        this.presence = presence;
+    }
+
+    /** Discards all grace periods after a loss of leadership. */
+    void reset() {
+        lastQuarantined.clear();
+        leaderSince = null;
+    }
+
+    /** Starts a pass. Call it before taking the view, so that the view includes the effects of completed commands. */
+    void beginPass() {
+        if (leaderSince == null) {
+            leaderSince = presence.now();
+        }
+        pending.values().removeIf(command -> command.toCompletableFuture().isDone());
+    }
+
+    /** Discards what is known about removed nodes. */
+    void prune(FabricView view) {
+        lastQuarantined.keySet().removeIf(id -> view.node(id).isEmpty());
+    }
+
+    void reconcile(FabricView view, Node node) {
+        if (node.ephemeral()) {
+            removeIfOffline(node, Objects.requireNonNull(leaderSince));
+        }
+        Instant until = node.status().until();
+        if (node.isQuarantined() && until != null && isDue(view, node, until)) {
+            String request = "quarantine:" + node.id() + ":" + until + ":" + view.revision();
+            pending.put(node.id(), submitter.submit(request, new EndQuarantine(node.id(), until)));
+        }
+        Instant expires = node.expires();
+        if (expires != null && isDue(view, node, expires)) {
+            String request = "expired:" + node.id() + ":" + view.revision();
+            pending.put(node.id(), submitter.submit(request, new RemoveNode(node.id(), "expired")));
+        }
+    }
+
+    /** Returns whether a deadline has passed and no command for the node is in flight. */
+    private boolean isDue(FabricView view, Node node, Instant deadline) {
+        return !pending.containsKey(node.id()) && !submitter.commandTime(view).isBefore(deadline);
+    }
+
+    /**
+     * Removes an ephemeral node whose grace period has elapsed. The period starts at the last heartbeat that any
+     * manager received, but not before this manager became leader, since it may not have the others' gossip yet.
+     * Quarantined nodes are kept for an operator to inspect.
+     */
+    private void removeIfOffline(Node node, Instant leaderStart) {
+        Instant now = presence.now();
+        if (node.isQuarantined()) {
+            lastQuarantined.put(node.id(), now);
+            return;
+        }
+        Instant silentSince = Collections.max(List.of(
+                presence.silentSince(node.id()), leaderStart, lastQuarantined.getOrDefault(node.id(), leaderStart)));
+        Duration grace = node.gracePeriod();
+        if (Duration.between(silentSince, now).compareTo(grace) >= 0) {
+            var unused = submitter.submit(
+                    "ephemeral:" + node.id(),
+                    new RemoveNode(node.id(), "ephemeral, and away for " + grace.toSeconds() + " s"));
+        }
+    }
+}

@@ -1,0 +1,185 @@
+package io.wgfabric.core.manager;
+
+import static io.wgfabric.core.manager.LeaderController.DRAIN_DELAY;
+import static io.wgfabric.core.manager.LeaderController.PHASE_TIMEOUT;
+import static io.wgfabric.core.manager.LeaderController.SKIP_SILENT_AFTER;
+
+import io.wgfabric.api.Command.RotateNodeKey;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.KeyRotation;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.netmap.SpokeNetmapFactory;
+import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Starts the WireGuard key rotations that are due, and advances each one as the other nodes converge. */
+final class NodeKeyRotationController {
+    private static final Logger LOGGER = System.getLogger(NodeKeyRotationController.class.getName());
+
+    private final CommandSubmitter submitter;
+    private final PresenceTracker presence;
+    private final KeyRotationScheduler scheduler = new KeyRotationScheduler();
+    private final Map<NodeId, PhaseProgress> phases = new HashMap<>();
+
+    /** Nodes that made another node's phase time out. Rotations do not wait for them until they converge again. */
+    private final Set<NodeId> stragglers = new HashSet<>();
+
+    /**
+     * The progress of one key rotation phase, as observed by this leader.
+     *
+     * @param startedAt when this leader first saw the phase
+     * @param convergedSince since when all other nodes have been converged, or null
+     */
+    private record PhaseProgress(
+            KeyRotation rotation,
+            Instant startedAt,
+            @Nullable Instant convergedSince) {}
+
+    NodeKeyRotationController(CommandSubmitter submitter, PresenceTracker presence) {
+        this.submitter = submitter;
+        this.presence = presence;
+    }
+
+    /** Discards all progress after a loss of leadership. */
+    void reset() {
+        phases.clear();
+        stragglers.clear();
+        scheduler.reset();
+    }
+
+    /** Discards the progress of rotations that have ended. */
+    void prune(FabricView view) {
+        phases.keySet().removeIf(id -> view.node(id).map(Node::rotation).isEmpty());
+    }
+
+    void startDue(FabricView view) {
+        Instant now = submitter.commandTime(view);
+        for (Node node : scheduler.due(view, presence, now)) {
+            scheduler.recordAttempt(view, node.id(), now);
+            var unused = submitter.submit("rotate:" + node.id() + ":" + view.revision(), new RotateNodeKey(node.id()));
+        }
+    }
+
+    /** Advances or aborts the node's rotation, if it has one. */
+    void advance(FabricView view, Node node) {
+        KeyRotation rotation = node.rotation();
+        if (rotation == null) {
+            return;
+        }
+        Instant now = presence.now();
+        PhaseProgress progress = phases.get(node.id());
+        if (progress == null || !progress.rotation().equals(rotation)) {
+            progress = new PhaseProgress(rotation, now, null);
+        }
+        List<NodeId> unconverged = unconverged(view, node, rotation);
+        boolean converged = unconverged.stream().allMatch(this::isSkipped);
+        Instant convergedSince = progress.convergedSince() == null ? now : progress.convergedSince();
+        phases.put(node.id(), new PhaseProgress(rotation, progress.startedAt(), converged ? convergedSince : null));
+        boolean offline = presence.status(node.id()) == PresenceTracker.Status.OFFLINE;
+        boolean timedOut = !now.isBefore(progress.startedAt().plus(PHASE_TIMEOUT));
+        boolean drained = converged && !now.isBefore(convergedSince.plus(DRAIN_DELAY));
+        if (timedOut
+                && !offline
+                && rotation.phase() == KeyRotation.Phase.MOVE_OUT
+                && skipStragglers(node, unconverged)) {
+            phases.remove(node.id()); // restart the phase timer without the stragglers
+            return;
+        }
+        switch (rotation.phase()) {
+            case MOVE_OUT -> {
+                if (drained || timedOut) {
+                    submit(node, rotation, offline || timedOut, unconverged);
+                }
+            }
+            case MOVE_BACK -> {
+                // Proceed on timeout. A node that has not moved back loses its tunnel on the spare slot, but does not
+                // block the other pairs.
+                if (drained || timedOut) {
+                    submit(node, rotation, false, unconverged);
+                }
+            }
+            case WAITING -> {
+                if (offline) {
+                    submit(node, rotation, true, List.of());
+                }
+            }
+            case REKEY_SPARE, READY, REKEY_MAIN -> {
+                if (offline || timedOut) {
+                    submit(node, rotation, true, List.of());
+                }
+            }
+        }
+    }
+
+    /** Stops waiting for late nodes. Otherwise, one node that never converges would abort every key rotation. */
+    private boolean skipStragglers(Node rotating, List<NodeId> unconverged) {
+        List<NodeId> late = unconverged.stream().filter(id -> !isSkipped(id)).toList();
+        if (late.isEmpty() || late.contains(rotating.id())) {
+            return false;
+        }
+        LOGGER.log(
+                Level.WARNING,
+                "Nodes {0} did not converge within {1} s of a key rotation phase; skipping them until they converge",
+                late,
+                PHASE_TIMEOUT.toSeconds());
+        return stragglers.addAll(late);
+    }
+
+    /**
+     * Returns the nodes that have the rotating node in their netmap and have not reported convergence on the current
+     * phase.
+     */
+    private List<NodeId> unconverged(FabricView view, Node rotating, KeyRotation rotation) {
+        // Compare epochs too: a node still on a previous epoch has converged on obsolete state.
+        StateVersion target = new StateVersion(view.stateVersion().epoch(), rotation.since());
+        return view.nodes().stream()
+                .filter(Node::isActive)
+                .filter(node -> !node.isDevice() && SpokeNetmapFactory.affects(view, rotating, node))
+                .map(Node::id)
+                .filter(id -> !isConverged(id, target))
+                .toList();
+    }
+
+    private boolean isConverged(NodeId id, StateVersion target) {
+        boolean converged = presence.last(id)
+                .filter(last -> last.heartbeat().isConvergedAt(target, this::isSkipped))
+                .isPresent();
+        if (converged) {
+            stragglers.remove(id);
+        }
+        return converged;
+    }
+
+    private boolean isSkipped(NodeId id) {
+        return stragglers.contains(id) || presence.silence(id).compareTo(SKIP_SILENT_AFTER) >= 0;
+    }
+
+    private void submit(Node node, KeyRotation rotation, boolean abort, List<NodeId> unconverged) {
+        String request =
+                "rotation:" + node.id() + ":" + rotation.phase() + ":" + rotation.since() + (abort ? ":abort" : "");
+        var unused = submitter
+                .submit(request, new AdvanceRotation(node.id(), rotation.phase(), abort))
+                .thenAccept(outcome -> {
+                    if (outcome instanceof Outcome.Accepted && !unconverged.isEmpty()) {
+                        LOGGER.log(
+                                Level.INFO,
+                                "Key rotation of node {0} advanced past phase {1} without waiting for {2}",
+                                node.id(),
+                                rotation.phase(),
+                                unconverged);
+                    }
+                });
+    }
+}

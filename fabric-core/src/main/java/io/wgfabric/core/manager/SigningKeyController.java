@@ -1,0 +1,84 @@
+package io.wgfabric.core.manager;
+
+import io.wgfabric.api.Command.RetireSigningKey;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.security.SigningKeyGenerations;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.api.security.Token;
+import io.wgfabric.core.crypto.CertificateAuthority;
+import io.wgfabric.core.crypto.CertificateRenewalPolicy;
+import io.wgfabric.core.state.InternalCommand.UseSigningKey;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Completes the signing key rotations that an admin has started, one command at a time. */
+final class SigningKeyController {
+    /** How long a new signing key is published before it becomes active. Connected managers learn of it much sooner. */
+    static final Duration KEY_ACTIVATION_DELAY = Duration.ofSeconds(5);
+
+    /** How long netmaps signed with the previous key remain trusted, for the sake of lagging managers. */
+    static final Duration NETMAP_KEY_OVERLAP = Duration.ofMinutes(1);
+
+    /** How long the previous CA remains trusted: as long as an offline node could still renew a certificate from it. */
+    static final Duration CA_OVERLAP =
+            CertificateAuthority.NODE_CERT_LIFETIME.plus(CertificateRenewalPolicy.GRACE_PERIOD);
+
+    private final CommandSubmitter submitter;
+    private final InstantSource clock;
+    private CompletionStage<?> pending = CompletableFuture.completedFuture(null);
+
+    SigningKeyController(CommandSubmitter submitter, InstantSource clock) {
+        this.submitter = submitter;
+        this.clock = clock;
+    }
+
+    void reconcile(FabricView view) {
+        for (SigningKeyType key : SigningKeyType.values()) {
+            advance(view, key);
+        }
+    }
+
+    /** Activates a published signing key, or retires the previous key once it is no longer needed. */
+    private void advance(FabricView view, SigningKeyType key) {
+        SigningKeyGenerations keys = view.signingKeyGenerations(key);
+        if (keys.isStable() || !pending.toCompletableFuture().isDone()) {
+            return;
+        }
+        String requestId = "signing-key:" + key.text() + ":" + keys.oldest() + ":" + view.revision();
+        if (keys.used() < keys.newest()) {
+            if (!clock.instant().isBefore(keys.since().plus(KEY_ACTIVATION_DELAY))) {
+                pending = submitter.submit(requestId, new UseSigningKey(key, keys.newest()));
+            }
+        } else if (canRetire(view, key, keys)) {
+            pending = submitter.submit(requestId, new RetireSigningKey(key, keys.oldest()));
+        }
+    }
+
+    /** Returns whether nothing that is still valid depends on the previous key. */
+    private boolean canRetire(FabricView view, SigningKeyType key, SigningKeyGenerations keys) {
+        return switch (key) {
+            case CONFIG -> hasOverlapElapsed(keys, NETMAP_KEY_OVERLAP);
+            case TOKEN -> hasNoUsableToken(view, keys.since());
+            case AUTHORITY -> hasOverlapElapsed(keys, CA_OVERLAP) && hasNoUsableToken(view, keys.since());
+        };
+    }
+
+    private boolean hasOverlapElapsed(SigningKeyGenerations keys, Duration overlap) {
+        return !clock.instant().isBefore(keys.since().plus(overlap));
+    }
+
+    /**
+     * Returns whether no join token created up to the given time is still usable. Such tokens carry the old key's
+     * signature and the old CA's pin.
+     */
+    private boolean hasNoUsableToken(FabricView view, Instant createdUntil) {
+        Instant now = clock.instant();
+        return view.tokens().stream()
+                .filter(token -> !token.created().isAfter(createdUntil))
+                .map(token -> token.stateAt(now))
+                .noneMatch(state -> state == Token.State.VALID || state == Token.State.NOT_YET_VALID);
+    }
+}
