@@ -1,16 +1,20 @@
 package io.wgfabric.jgroups.stack;
 
 import io.wgfabric.core.log.LogStatus;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** Implements the operations of the jgroups-raft {@code RAFT} API by delegating to a {@link RaftNode}. */
 final class RaftProtocolAdapter implements FabricRaftProtocol.Backend {
     private static final byte[] EMPTY_RESULT = {};
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     private final RaftNode node;
+    private final RaftEngine engine;
 
-    RaftProtocolAdapter(RaftNode node) {
+    RaftProtocolAdapter(RaftNode node, RaftEngine engine) {
         this.node = node;
+        this.engine = engine;
     }
 
     @Override
@@ -20,19 +24,19 @@ final class RaftProtocolAdapter implements FabricRaftProtocol.Backend {
 
     @Override
     public long lastAppended() {
-        RaftLoop.PublishedState state = node.publishedState();
+        RaftLoop.PublishedState state = engine.publishedState();
         return state == null ? 0 : state.lastIndex();
     }
 
     @Override
     public long logSize() {
-        RaftLoop.PublishedState state = node.publishedState();
+        RaftLoop.PublishedState state = engine.publishedState();
         return state == null ? 0 : state.lastIndex() - state.baseIndex();
     }
 
     @Override
     public CompletableFuture<byte[]> append(byte[] command) {
-        return node.append(command, node.protocolCallTimeout()).thenApply(RaftProtocolAdapter::unwrapNull);
+        return node.append(command, CALL_TIMEOUT).thenApply(RaftProtocolAdapter::unwrapNull);
     }
 
     /** Converts the sentinel array back to the null that the state machine returned. */
@@ -43,12 +47,12 @@ final class RaftProtocolAdapter implements FabricRaftProtocol.Backend {
 
     @Override
     public CompletableFuture<byte[]> addVoter(String id) {
-        return node.addVoter(id, node.protocolCallTimeout()).thenApply(unused -> EMPTY_RESULT);
+        return node.addVoter(id, CALL_TIMEOUT).thenApply(unused -> EMPTY_RESULT);
     }
 
     @Override
     public CompletableFuture<byte[]> removeVoter(String id) {
-        return node.removeVoter(id, node.protocolCallTimeout()).thenApply(unused -> EMPTY_RESULT);
+        return node.removeVoter(id, CALL_TIMEOUT).thenApply(unused -> EMPTY_RESULT);
     }
 
     @Override

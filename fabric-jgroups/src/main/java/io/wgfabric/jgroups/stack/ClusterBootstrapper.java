@@ -1,0 +1,84 @@
+package io.wgfabric.jgroups.stack;
+
+import io.wgfabric.jgroups.net.ConnectionManager;
+import io.wgfabric.jgroups.raft.VoterConfiguration;
+import io.wgfabric.jgroups.wal.WriteAheadLog;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.concurrent.Executor;
+
+/** Bootstraps a new cluster and maintains the bootstrap ID, which tells apart clusters that have the same name. */
+final class ClusterBootstrapper {
+    private static final System.Logger LOG = System.getLogger(ClusterBootstrapper.class.getName());
+
+    /** How long a bootstrapping member waits for responses from members that may already have a cluster. */
+    private static final long BOOTSTRAP_DISCOVERY_MILLIS = 3000;
+
+    private final String self;
+    private final ConnectionManager connections;
+    private final RaftStorage storage;
+    private final Executor diskExecutor;
+
+    ClusterBootstrapper(String self, ConnectionManager connections, RaftStorage storage, Executor diskExecutor) {
+        this.self = self;
+        this.connections = connections;
+        this.storage = storage;
+        this.diskExecutor = diskExecutor;
+    }
+
+    /**
+     * Bootstraps a new cluster unless another member already has one. In that case this member has lost its data or was
+     * bootstrapped by mistake, and a second cluster with the same name would split it from the first.
+     */
+    void bootstrapIfNoCluster(WriteAheadLog wal) throws IOException {
+        connections.awaitInitialDiscovery(BOOTSTRAP_DISCOVERY_MILLIS);
+        if (connections.bootstrapId() == 0) {
+            wal.bootstrap(self);
+        } else {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "Member {0} is not bootstrapping a new cluster: other"
+                            + " members already have one; joining it instead",
+                    self);
+        }
+    }
+
+    /**
+     * Generates a random bootstrap ID if there is none and this member is the only voter, which means that it has
+     * bootstrapped or restored the cluster.
+     */
+    void assignBootstrapId(WriteAheadLog wal, VoterConfiguration configuration) throws IOException {
+        if (wal.bootstrapId() == 0 && configuration.equals(VoterConfiguration.of(List.of(self)))) {
+            long bootstrapId = new SecureRandom().nextLong() | 1;
+            wal.saveBootstrapId(bootstrapId);
+            connections.setBootstrapId(bootstrapId);
+        }
+    }
+
+    /** Adopts the bootstrap ID of a connected member if this member has none, and persists it in the background. */
+    void adoptBootstrapId() {
+        if (connections.bootstrapId() == 0) {
+            connections.connected().stream()
+                    .map(connections::handshakeOf)
+                    .filter(handshake -> handshake != null && handshake.bootstrapId() != 0)
+                    .findFirst()
+                    .ifPresent(handshake -> {
+                        connections.setBootstrapId(handshake.bootstrapId());
+                        diskExecutor.execute(this::persistBootstrapId);
+                    });
+        }
+    }
+
+    private void persistBootstrapId() {
+        WriteAheadLog wal = storage.current();
+        try {
+            if (wal != null && wal.bootstrapId() == 0) {
+                wal.saveBootstrapId(connections.bootstrapId());
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,32 @@
+package io.wgfabric.jgroups.stack;
+
+import io.wgfabric.jgroups.net.ConnectionManager;
+import io.wgfabric.jgroups.raft.RaftEvent;
+
+/** Reports the connected members to the core. A report must not be lost, so it is retried if the mailbox is full. */
+final class ConnectivityReporter {
+    private final RaftMailbox mailbox;
+    private final ConnectionManager connections;
+    private volatile boolean pending;
+
+    ConnectivityReporter(RaftMailbox mailbox, ConnectionManager connections) {
+        this.mailbox = mailbox;
+        this.connections = connections;
+    }
+
+    void onChange() {
+        pending = true;
+        sendIfPending();
+    }
+
+    void sendIfPending() {
+        if (pending) {
+            pending = false;
+            pending |= !mailbox.offer(new RaftEvent.ConnectivityChanged(connections.connected()));
+        }
+    }
+
+    boolean isPending() {
+        return pending;
+    }
+}

@@ -1,0 +1,89 @@
+package io.wgfabric.jgroups.stack;
+
+import io.wgfabric.core.log.Replica;
+import io.wgfabric.jgroups.net.FrameType;
+import io.wgfabric.jgroups.net.PeerAuthorizer;
+import io.wgfabric.jgroups.raft.RaftEvent;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Decodes and authorizes inbound frames and passes each to its handler. Runs on the connections' event loop. */
+final class FrameDispatcher {
+    private static final System.Logger LOG = System.getLogger(FrameDispatcher.class.getName());
+
+    private final JGroupsTransport transport;
+    private final PeerAuthorizer authorizer;
+    private final RaftMailbox mailbox;
+    private final PendingProposals proposals;
+    private final RaftExecutors executors;
+    private final Supplier<@Nullable Replica> replica;
+    private volatile @Nullable BiConsumer<String, byte[]> datagramListener;
+
+    FrameDispatcher(
+            JGroupsTransport transport,
+            PeerAuthorizer authorizer,
+            RaftMailbox mailbox,
+            PendingProposals proposals,
+            RaftExecutors executors,
+            Supplier<@Nullable Replica> replica) {
+        this.transport = transport;
+        this.authorizer = authorizer;
+        this.mailbox = mailbox;
+        this.proposals = proposals;
+        this.executors = executors;
+        this.replica = replica;
+    }
+
+    void setDatagramListener(BiConsumer<String, byte[]> listener) {
+        datagramListener = listener;
+    }
+
+    void dispatch(String from, FrameType type, byte[] payload) {
+        if (type == FrameType.JGROUPS) {
+            transport.onPeerMessage(from, payload);
+            return;
+        }
+        RaftFrame frame;
+        try {
+            frame = RaftFrame.decode(payload, 0, payload.length);
+        } catch (RuntimeException e) {
+            LOG.log(System.Logger.Level.WARNING, "Dropping malformed frame from {0}: {1}", from, e.getMessage());
+            return;
+        }
+        boolean isRequest = frame instanceof RaftFrame.ForwardedProposal
+                || frame instanceof RaftFrame.QueryRequest
+                || frame instanceof RaftFrame.Datagram;
+        if (isRequest ? !authorizer.maySendRequests(from) : !authorizer.mayReplicate(from)) {
+            authorizer.recordRejection(from, "not a known manager in the cluster state");
+        } else if (frame instanceof RaftFrame.ConsensusMessage consensus) {
+            mailbox.offer(new RaftEvent.MessageReceived(from, consensus.message()));
+        } else if (frame instanceof RaftFrame.Datagram datagram) {
+            BiConsumer<String, byte[]> listener = datagramListener;
+            if (listener != null) {
+                executors.runSafely(() -> listener.accept(from, datagram.bytes()));
+            }
+        } else if (frame instanceof RaftFrame.ForwardedProposal proposal) {
+            handleForwarded(from, proposal);
+        } else {
+            proposals.handleFrame(from, frame);
+        }
+    }
+
+    private void handleForwarded(String from, RaftFrame.ForwardedProposal proposal) {
+        Replica target = replica.get();
+        if (target == null) {
+            return;
+        }
+        byte[] command;
+        try {
+            command = target.onProposal(from, proposal.command());
+        } catch (RuntimeException e) {
+            authorizer.recordRejection(from, "forwarded command is invalid: " + e.getMessage());
+            return;
+        }
+        proposals.handleFrame(
+                from,
+                new RaftFrame.ForwardedProposal(proposal.term(), proposal.origin(), proposal.requestId(), command));
+    }
+}
