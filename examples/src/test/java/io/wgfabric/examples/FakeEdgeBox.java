@@ -4,6 +4,7 @@ import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,13 +13,13 @@ import java.util.List;
 final class FakeEdgeBox {
     private FakeEdgeBox() {}
 
-    static NodeStore join(Path directory, String name, String token) throws IOException {
+    static IdentityStore join(Path directory, String name, String token) throws IOException {
         NodeStore store = new NodeStore(directory.resolve(name));
         JoinClient.join(
                 store,
                 new JoinClient.JoinOptions(
                         token, Role.PEER, new NodeName(name), null, 51820, 51821, null, null, List.of()),
                 line -> {});
-        return store;
+        return store.identityStore();
     }
 }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpsServer;
 import io.javalin.Javalin;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
@@ -15,6 +14,7 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.javalin.http.FabricPlugin;
 import io.wgfabric.manager.EmbeddedManager;
@@ -95,7 +95,7 @@ class ServerAdaptersTest {
                         .toCompletableFuture()
                         .join()
                         .text();
-                NodeStore box = FakeEdgeBox.join(directory, "box-1", token);
+                IdentityStore box = FakeEdgeBox.join(directory, "box-1", token);
                 ClusterTrustManager trust = new ClusterTrustManager(
                         box.trustBundle().activeCa(), box.identity().cluster(), any -> true, InstantSource.system());
                 TestHttpClient agent = new TestHttpClient(

@@ -31,6 +31,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -58,7 +59,7 @@ public final class Agent implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(Agent.class.getName());
 
     private final NodeStore store;
-    private final NodeStore.Identity identity;
+    private final IdentityStore.Identity identity;
     private final ControlClient client;
     private final InstantSource clock = InstantSource.system();
     private final WireGuardBackend tunnel;
@@ -103,7 +104,7 @@ public final class Agent implements AutoCloseable {
                 .map(packets -> new ReconcileScope.ActivityCounters(
                         packets, store.hostSettings().settingsVersion())));
         handshakes = new HandshakePacer(identity.node().text());
-        keys = store.keys();
+        keys = store.keyStore().keys();
         client = NodeClientFactory.of(store, preferredManagers.isEmpty() ? identity.managers() : preferredManagers);
         host = new HostConfigurator(store.hostSettings(), identity);
         routing = new RouteConfigFactory(store);
@@ -121,7 +122,7 @@ public final class Agent implements AutoCloseable {
         receiver = new NetmapReceiver(
                 identity.node(),
                 new VerifiedNetmapStore(
-                        store, identity.node(), new NetmapVerifier(identity.cluster(), store::trustedCas, clock)),
+                        store, identity.node(), new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, clock)),
                 client,
                 renewer,
                 scheduler::wake);
@@ -155,7 +156,7 @@ public final class Agent implements AutoCloseable {
         return start(
                 store,
                 preferredManagers,
-                WireGuardBackends.open(interfaceName, store.keys().allPublic()));
+                WireGuardBackends.open(interfaceName, store.keyStore().keys().allPublic()));
     }
 
     /**
@@ -166,7 +167,7 @@ public final class Agent implements AutoCloseable {
     public static Agent start(NodeStore store, List<String> preferredManagers, WireGuardBackend tunnel)
             throws IOException {
         Agent agent = new Agent(store, preferredManagers, tunnel);
-        Optional<SignedNetmap> stored = store.netmap();
+        Optional<SignedNetmap> stored = store.netmapFile().read();
         if (stored.isPresent()) {
             agent.receiver.restore(stored.get(), preferredManagers);
         }
@@ -185,7 +186,7 @@ public final class Agent implements AutoCloseable {
         return agent;
     }
 
-    public NodeStore.Identity identity() {
+    public IdentityStore.Identity identity() {
         return identity;
     }
 
@@ -521,7 +522,7 @@ public final class Agent implements AutoCloseable {
     private void advanceKeyRotation(Netmap.Member self, ActualNetwork actual) throws IOException {
         WireGuardKeys updated = keys.advance(self, actual, () -> PrivateKey.generate(new SecureRandom()));
         if (!updated.equals(keys)) {
-            store.saveKeys(updated);
+            store.keyStore().saveKeys(updated);
             keys = updated;
         }
     }

@@ -10,6 +10,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.presence.MonotonicClock;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.core.wire.CertificateResponse;
 import java.io.IOException;
@@ -35,8 +36,8 @@ public final class CertificateRenewer {
     private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
     private static final Logger LOGGER = System.getLogger(CertificateRenewer.class.getName());
 
-    private final NodeStore store;
-    private final NodeStore.Identity identity;
+    private final IdentityStore store;
+    private final IdentityStore.Identity identity;
     private final ControlClient client;
     private final InstantSource clock;
 
@@ -57,8 +58,8 @@ public final class CertificateRenewer {
     private boolean rejectedAsExpired;
 
     /** @param client must present the currently stored certificate */
-    public CertificateRenewer(NodeStore store, ControlClient client, InstantSource clock) throws IOException {
-        this.store = store;
+    public CertificateRenewer(NodeStore node, ControlClient client, InstantSource clock) throws IOException {
+        store = node.identityStore();
         this.client = client;
         this.clock = clock;
         monotonicClock = new MonotonicClock(clock);
@@ -176,7 +177,7 @@ public final class CertificateRenewer {
         TrustBundle trustBundle = store.trustBundle().update(response.authorities(), clock.instant());
         validate(renewed, stored, trustBundle);
         store.saveTrustBundleIfNewer(trustBundle);
-        store.saveCertificate(renewed);
+        store.saveCertificate(Certificates.encode(renewed));
         LOGGER.log(
                 Level.INFO,
                 "Renewed the certificate; it is valid until {0}",

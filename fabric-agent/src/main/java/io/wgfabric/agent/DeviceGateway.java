@@ -22,6 +22,9 @@ import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.storage.NodeDirectory;
+import io.wgfabric.core.storage.NodeFile;
 import io.wgfabric.core.wire.DeviceMessages.DeviceKey;
 import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
 import io.wgfabric.core.wire.DeviceReport;
@@ -50,9 +53,6 @@ import org.jspecify.annotations.Nullable;
  * to it. Confined to the reconcile thread unless a method states otherwise.
  */
 final class DeviceGateway {
-    /** The key file, which lets a gateway start while no manager is reachable. */
-    static final String FILE = "gateway.json";
-
     private static final Logger LOGGER = System.getLogger(DeviceGateway.class.getName());
     private static final int KEEPALIVE_SECONDS = 25;
 
@@ -62,8 +62,8 @@ final class DeviceGateway {
     /** The last reported handshake of a device and the sequence number of that report. */
     private record LastReport(@Nullable Instant handshake, long sequence) {}
 
-    private final NodeStore store;
-    private final NodeStore.Identity identity;
+    private final NodeDirectory directory;
+    private final IdentityStore.Identity identity;
     private final AtomicReference<@Nullable GatewayKeys> fetched = new AtomicReference<>();
     private volatile Runnable keysListener = () -> {};
     private volatile boolean missingKeys;
@@ -79,11 +79,12 @@ final class DeviceGateway {
 
     private long sequence;
 
-    DeviceGateway(NodeStore store, NodeStore.Identity identity) {
-        this.store = store;
+    DeviceGateway(NodeStore store, IdentityStore.Identity identity) {
+        directory = store.files();
         this.identity = identity;
         try {
-            keys = store.read(FILE, GatewayKeys.class);
+            // The stored keys let a gateway start while no manager is reachable.
+            keys = directory.read(NodeFile.GATEWAY_KEYS, GatewayKeys.class);
         } catch (IOException e) {
             LOGGER.log(Level.DEBUG, "No stored gateway keys: {0}", e.getMessage());
         }
@@ -152,7 +153,7 @@ final class DeviceGateway {
         runLoggingErrors(() -> {
             GatewayKeys fetchedKeys = fetched.getAndSet(null);
             if (fetchedKeys != null && matches(gateways, fetchedKeys) && !fetchedKeys.equals(keys)) {
-                store.write(FILE, fetchedKeys);
+                directory.write(NodeFile.GATEWAY_KEYS, fetchedKeys);
                 keys = fetchedKeys;
             }
             GatewayKeys currentKeys = keys;
@@ -242,7 +243,7 @@ final class DeviceGateway {
             ports.add(currentKeys.port());
             tunnel(currentKeys).tearDown();
             release();
-            store.delete(FILE);
+            directory.delete(NodeFile.GATEWAY_KEYS);
             keys = null;
             connectedDevices = Map.of();
         }

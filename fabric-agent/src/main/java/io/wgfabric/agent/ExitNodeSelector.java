@@ -9,6 +9,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.util.Set;
 
@@ -23,7 +24,7 @@ public final class ExitNodeSelector {
      * @throws IOException if the node is not an exit node or this node cannot use it
      */
     public static Member select(NodeStore store, String nameOrId) throws IOException {
-        NodeStore.Identity identity = store.identity();
+        IdentityStore.Identity identity = store.identity();
         if (identity.role() == Role.MGMT || identity.interfaceName() == null) {
             throw new IOException("a manager cannot use an exit node because it must"
                     + " respond to requests over the underlay network");
@@ -61,7 +62,7 @@ public final class ExitNodeSelector {
      * @throws NetworkConfigException if the routing rules cannot be changed
      */
     public static void clear(NodeStore store) throws IOException {
-        NodeStore.Identity identity = store.identity();
+        IdentityStore.Identity identity = store.identity();
         store.hostSettings().saveExitNode(new HostSettingsStore.ExitNodeSetting(null));
         String interfaceName = identity.interfaceName();
         try {
@@ -70,7 +71,7 @@ public final class ExitNodeSelector {
             // A missing netmap must not leave the host without internet access. A running agent restores the overlay's
             // rules.
             if (interfaceName != null) {
-                WireGuardBackends.open(interfaceName, store.keys().allPublic())
+                WireGuardBackends.open(interfaceName, store.keyStore().keys().allPublic())
                         .applyRouting(RouteConfig.empty(Set.of(identity.mainPort(), identity.sparePort())));
             }
         }
@@ -80,7 +81,7 @@ public final class ExitNodeSelector {
      * Applies the selection, whether or not the agent is running. A running agent detects the change and configures the
      * exit node's peer entry.
      */
-    private static void apply(NodeStore store, NodeStore.Identity identity) throws IOException {
+    private static void apply(NodeStore store, IdentityStore.Identity identity) throws IOException {
         String interfaceName = identity.interfaceName();
         if (interfaceName == null) {
             return;
@@ -94,8 +95,8 @@ public final class ExitNodeSelector {
         routing.resolve(netmap.managerApis());
         routing.loadExitNode(self);
         DesiredNetwork desired =
-                networks.restrictToSupported(DesiredNetworkFactory.of(netmap, self, store.keys(), networks.attached()));
-        WireGuardBackends.open(interfaceName, store.keys().allPublic())
+                networks.restrictToSupported(DesiredNetworkFactory.of(netmap, self, store.keyStore().keys(), networks.attached()));
+        WireGuardBackends.open(interfaceName, store.keyStore().keys().allPublic())
                 .applyRouting(routing.create(netmap, self, desired, networks.physicalNetworks(), netmap.managerApis()));
     }
 }

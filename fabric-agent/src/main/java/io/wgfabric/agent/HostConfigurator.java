@@ -12,6 +12,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -50,7 +51,7 @@ final class HostConfigurator {
     private PacketFilter.@Nullable Config filterScope;
     private @Nullable List<AccessRule> rules;
 
-    HostConfigurator(HostSettingsStore settings, NodeStore.Identity identity) {
+    HostConfigurator(HostSettingsStore settings, IdentityStore.Identity identity) {
         this.settings = settings;
         role = identity.role();
         String interfaceName = identity.interfaceName();

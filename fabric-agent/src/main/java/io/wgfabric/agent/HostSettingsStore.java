@@ -3,6 +3,8 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.core.storage.NodeDirectory;
+import io.wgfabric.core.storage.NodeFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -17,17 +19,12 @@ import org.jspecify.annotations.Nullable;
  * made to the host. A netmap cannot override them. Each file is updated atomically; there is no other synchronization.
  */
 public final class HostSettingsStore {
-    static final String EXIT_NODE_FILE = "exit.json";
-    static final String FORWARDING_FILE = "forwarding.json";
-    static final String QUARANTINE_FILE = "outside.json";
-    static final String DNS_FILE = "names.json";
-    static final String ROUTES_FILE = "offered.json";
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
-    private final NodeStore store;
+    private final NodeDirectory directory;
 
-    HostSettingsStore(NodeStore store) {
-        this.store = store;
+    HostSettingsStore(NodeDirectory directory) {
+        this.directory = directory;
     }
 
     /**
@@ -48,15 +45,11 @@ public final class HostSettingsStore {
 
     /** Returns the exit node setting, or empty if it was never set. */
     Optional<ExitNodeSetting> exitNode() throws IOException {
-        try {
-            return Optional.of(store.read(EXIT_NODE_FILE, ExitNodeSetting.class));
-        } catch (NoSuchFileException e) {
-            return Optional.empty();
-        }
+        return directory.readIfExists(NodeFile.EXIT_NODE, ExitNodeSetting.class);
     }
 
     void saveExitNode(ExitNodeSetting exit) throws IOException {
-        store.write(EXIT_NODE_FILE, exit);
+        directory.write(NodeFile.EXIT_NODE, exit);
     }
 
     /**
@@ -64,56 +57,49 @@ public final class HostSettingsStore {
      * regardless of the netmap.
      */
     List<Prefix> advertisedRoutes() throws IOException {
-        try {
-            return store.read(ROUTES_FILE, AdvertisedRoutes.class).networks();
-        } catch (NoSuchFileException e) {
-            return List.of();
-        }
+        return directory
+                .readIfExists(NodeFile.ADVERTISED_ROUTES, AdvertisedRoutes.class)
+                .map(AdvertisedRoutes::networks)
+                .orElse(List.of());
     }
 
     /** Replaces the advertised subnet routes. */
     public void saveAdvertisedRoutes(List<Prefix> routes) throws IOException {
-        store.write(ROUTES_FILE, new AdvertisedRoutes(List.copyOf(routes)));
+        directory.write(NodeFile.ADVERTISED_ROUTES, new AdvertisedRoutes(List.copyOf(routes)));
     }
 
     /** Returns whether node names are added to this host's {@code /etc/hosts}. */
     boolean isDnsEnabled() throws IOException {
-        try {
-            return store.read(DNS_FILE, DnsSetting.class).on();
-        } catch (NoSuchFileException e) {
-            return true;
-        }
+        return directory
+                .readIfExists(NodeFile.DNS, DnsSetting.class)
+                .map(DnsSetting::on)
+                .orElse(true);
     }
 
     public void saveDnsEnabled(boolean enabled) throws IOException {
-        store.write(DNS_FILE, new DnsSetting(enabled));
+        directory.write(NodeFile.DNS, new DnsSetting(enabled));
     }
 
     /** Returns a number that changes whenever the exit node, route or DNS setting changes. */
     long settingsVersion() {
         long version = 0;
-        for (String file : List.of(EXIT_NODE_FILE, ROUTES_FILE, DNS_FILE)) {
-            version += store.directory().resolve(file).toFile().lastModified();
+        for (NodeFile file : List.of(NodeFile.EXIT_NODE, NodeFile.ADVERTISED_ROUTES, NodeFile.DNS)) {
+            version += directory.resolve(file).toFile().lastModified();
         }
         return version;
     }
 
     /** Returns the reason why this node is quarantined, or empty if it is not. */
     Optional<String> quarantineReason() throws IOException {
-        try {
-            return Optional.of(
-                    store.read(QUARANTINE_FILE, QuarantineState.class).why());
-        } catch (NoSuchFileException e) {
-            return Optional.empty();
-        }
+        return directory.readIfExists(NodeFile.QUARANTINE, QuarantineState.class).map(QuarantineState::why);
     }
 
     /** @param reason null once the quarantine has ended */
     void saveQuarantineReason(@Nullable String reason) throws IOException {
         if (reason == null) {
-            store.delete(QUARANTINE_FILE);
+            directory.delete(NodeFile.QUARANTINE);
         } else if (!reason.equals(quarantineReason().orElse(null))) {
-            store.write(QUARANTINE_FILE, new QuarantineState(reason));
+            directory.write(NodeFile.QUARANTINE, new QuarantineState(reason));
         }
     }
 
@@ -126,7 +112,7 @@ public final class HostSettingsStore {
             @Override
             public Set<String> enabledFamilies() throws IOException {
                 try {
-                    ForwardingState saved = store.read(FORWARDING_FILE, ForwardingState.class);
+                    ForwardingState saved = directory.read(NodeFile.FORWARDING, ForwardingState.class);
                     return saved.boot().equals(boot()) ? saved.families() : Set.of();
                 } catch (NoSuchFileException e) {
                     return Set.of();
@@ -135,7 +121,7 @@ public final class HostSettingsStore {
 
             @Override
             public void enabledFamilies(Set<String> families) throws IOException {
-                store.write(FORWARDING_FILE, new ForwardingState(boot(), Set.copyOf(families)));
+                directory.write(NodeFile.FORWARDING, new ForwardingState(boot(), Set.copyOf(families)));
             }
         };
     }

@@ -26,6 +26,7 @@ import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
 import java.io.IOException;
@@ -229,7 +230,7 @@ public final class JoinClient {
                 onWait);
         TrustBundle trustBundle = verifyResponse(store, token, trust, response, clock);
         store.completeJoin(
-                new NodeStore.Identity(
+                new IdentityStore.Identity(
                         response.cluster(),
                         response.node().id(),
                         response.node().name(),
@@ -297,7 +298,7 @@ public final class JoinClient {
                 if (!verified.netmap().isFor(response.node().id())) {
                     throw new CryptoException("join response contains the netmap of another node");
                 }
-                store.cacheVerified(netmap, verified);
+                store.netmapFile().cacheVerified(netmap, verified);
             }
             return trustBundle;
         } catch (CryptoException e) {

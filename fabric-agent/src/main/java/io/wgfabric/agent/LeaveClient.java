@@ -13,6 +13,7 @@ import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.NodeId;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ProblemType;
 import java.io.IOException;
 import java.util.List;
@@ -30,7 +31,7 @@ public final class LeaveClient {
      * @throws NetworkConfigException if the interfaces cannot be deleted
      */
     public static void leave(NodeStore store) throws IOException {
-        NodeStore.Identity identity = store.identity();
+        IdentityStore.Identity identity = store.identity();
         NodeId node = identity.node();
         try {
             NodeClientFactory.of(store).call("DELETE", "/v1/nodes/" + node, null, Void.class);
@@ -46,11 +47,11 @@ public final class LeaveClient {
 
     /** Deletes the node's interfaces and reverts its host configuration without contacting the cluster. */
     public static void tearDown(NodeStore store) throws IOException {
-        NodeStore.Identity identity = store.identity();
+        IdentityStore.Identity identity = store.identity();
         String interfaceName = identity.interfaceName();
         if (interfaceName != null) {
             WireGuardBackend tunnel =
-                    WireGuardBackends.open(interfaceName, store.keys().allPublic());
+                    WireGuardBackends.open(interfaceName, store.keyStore().keys().allPublic());
             tunnel.tearDown();
             Set<Integer> ports = new DeviceGateway(store, identity).tearDown();
             NftablesFirewall firewall = new NftablesFirewall();

@@ -23,6 +23,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -110,14 +111,14 @@ public record LocalStatus(
      * @throws NetworkConfigException if the interfaces cannot be read
      */
     public static LocalStatus read(NodeStore store) throws IOException {
-        NodeStore.Identity identity = store.identity();
+        IdentityStore.Identity identity = store.identity();
         String interfaceName = identity.interfaceName();
         if (interfaceName == null) {
             throw new IOException("this node is not part of the mesh");
         }
         Netmap netmap = netmap(store, identity);
         WireGuardBackend tunnel =
-                WireGuardBackends.open(interfaceName, store.keys().allPublic());
+                WireGuardBackends.open(interfaceName, store.keyStore().keys().allPublic());
         ActualNetwork actual = tunnel.read();
         return new LocalStatus(
                 identity.cluster(),
@@ -138,7 +139,7 @@ public record LocalStatus(
     }
 
     private static List<String> collectWarnings(
-            NodeStore store, Netmap netmap, NodeStore.Identity identity, String interfaceName) throws IOException {
+            NodeStore store, Netmap netmap, IdentityStore.Identity identity, String interfaceName) throws IOException {
         List<String> messages = new ArrayList<>(warnings(netmap, interfaceName, HostNetworks.attached()));
         store.hostSettings().quarantineReason().ifPresent(reason -> messages.add("tunnels are down: " + reason));
         findRouteLeak(netmap, identity.node()).ifPresent(messages::add);
@@ -178,7 +179,7 @@ public record LocalStatus(
      * Finds the firewall rules on this host that drop inbound overlay traffic, or forwarded traffic if this node
      * forwards.
      */
-    public static List<FirewallConflicts.Conflict> firewallConflicts(Netmap netmap, NodeStore.Identity identity) {
+    public static List<FirewallConflicts.Conflict> firewallConflicts(Netmap netmap, IdentityStore.Identity identity) {
         String name = identity.interfaceName();
         boolean forwards = netmap.member(identity.node())
                 .filter(member ->
@@ -209,12 +210,12 @@ public record LocalStatus(
      *
      * @throws IOException if it is missing or cannot be verified
      */
-    public static Netmap netmap(NodeStore store, NodeStore.Identity identity) throws IOException {
-        SignedNetmap stored = store.netmap()
+    public static Netmap netmap(NodeStore store, IdentityStore.Identity identity) throws IOException {
+        SignedNetmap stored = store.netmapFile().read()
                 .orElseThrow(() -> new IOException("this node has no netmap yet; approve it with 'fabric"
                         + " node approve', or start it with 'fabric peer run'"));
         try {
-            return new NetmapVerifier(identity.cluster(), store::trustedCas, InstantSource.system())
+            return new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, InstantSource.system())
                     .restore(stored)
                     .verified()
                     .netmap();

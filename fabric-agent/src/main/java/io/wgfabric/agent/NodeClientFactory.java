@@ -10,6 +10,7 @@ import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -21,11 +22,11 @@ public final class NodeClientFactory {
 
     /** Returns a client for the managers in the stored netmap, falling back to those recorded when the node joined. */
     public static ControlClient of(NodeStore store) throws IOException {
-        NodeStore.Identity identity = store.identity();
+        IdentityStore.Identity identity = store.identity();
         ControlClient client = of(store, identity.managers());
         try {
-            SignedNetmap stored = store.netmap().orElse(SignedNetmap.of(""));
-            Netmap netmap = new NetmapVerifier(identity.cluster(), store::trustedCas, InstantSource.system())
+            SignedNetmap stored = store.netmapFile().read().orElse(SignedNetmap.of(""));
+            Netmap netmap = new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, InstantSource.system())
                     .restore(stored)
                     .verified()
                     .netmap();
@@ -40,22 +41,22 @@ public final class NodeClientFactory {
 
     /** @param managers {@code HOST:PORT} of each manager to try */
     public static ControlClient of(NodeStore store, List<String> managers) throws IOException {
-        ReloadableKeyManager keyManager = keyManager(store);
-        ClusterTrustManager trust = trustManager(store);
+        ReloadableKeyManager keyManager = keyManager(store.identityStore());
+        ClusterTrustManager trust = trustManager(store.identityStore());
         return new ControlClient(new HttpClientPool(() -> TlsContexts.context(keyManager, trust)), managers, null);
     }
 
     /** Returns a TLS context that presents the node's current certificate and trusts the cluster's managers. */
-    static SSLContext tlsContext(NodeStore store) throws IOException {
+    static SSLContext tlsContext(IdentityStore store) throws IOException {
         return TlsContexts.context(keyManager(store), trustManager(store));
     }
 
-    private static ReloadableKeyManager keyManager(NodeStore store) throws IOException {
+    private static ReloadableKeyManager keyManager(IdentityStore store) throws IOException {
         return new ReloadableKeyManager(store.tlsKey(), store.certificate(), store.trustBundle());
     }
 
     /** Returns a trust manager that accepts only managers of the node's cluster. */
-    public static ClusterTrustManager trustManager(NodeStore store) throws IOException {
+    public static ClusterTrustManager trustManager(IdentityStore store) throws IOException {
         return new ClusterTrustManager(
                 store::trustedCas,
                 store.identity().cluster(),

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class PresharedKeyCache {
     private static final Logger LOGGER = System.getLogger(PresharedKeyCache.class.getName());
 
-    private final NodeStore store;
+    private final WireGuardKeyStore store;
     private final ControlClient client;
     private final NodeId self;
     private final ScheduledExecutorService executor;
@@ -56,15 +56,15 @@ final class PresharedKeyCache {
     /** @param onNewKeys called when new keys arrive */
     PresharedKeyCache(
             NodeStore store, ControlClient client, NodeId self, ScheduledExecutorService executor, Runnable onNewKeys) {
-        this.store = store;
+        this.store = store.keyStore();
         this.client = client;
         this.self = self;
         this.executor = executor;
         this.onNewKeys = onNewKeys;
-        cached = load(store);
+        cached = load(this.store);
     }
 
-    private static Map<PeerPair, PresharedKey> load(NodeStore store) {
+    private static Map<PeerPair, PresharedKey> load(WireGuardKeyStore store) {
         try {
             return store.presharedKeys();
         } catch (IOException e) {

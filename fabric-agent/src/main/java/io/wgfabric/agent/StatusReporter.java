@@ -23,6 +23,7 @@ import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
@@ -89,7 +90,7 @@ final class StatusReporter {
      */
     private static final int DIAGNOSTICS_PERIOD = 12;
 
-    private final NodeStore.Identity identity;
+    private final IdentityStore.Identity identity;
     private final Supplier<String> backend;
     private final ControlClient client;
     private final NetmapReceiver receiver;
@@ -147,7 +148,7 @@ final class StatusReporter {
      * @param executor a single-threaded executor; shutting it down stops the reports
      */
     StatusReporter(
-            NodeStore.Identity identity,
+            IdentityStore.Identity identity,
             Supplier<String> backend,
             ControlClient client,
             NetmapReceiver receiver,

@@ -10,6 +10,7 @@ import io.wgfabric.core.netmap.NetmapGapException;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
@@ -27,7 +28,8 @@ public final class VerifiedNetmapStore {
      */
     private static final int MAX_GROWTH = 2;
 
-    private final NodeStore store;
+    private final NetmapFile file;
+    private final IdentityStore identityStore;
     private final NodeId self;
     private final NetmapVerifier verifier;
 
@@ -47,10 +49,11 @@ public final class VerifiedNetmapStore {
      * @throws IOException if the latest seen version cannot be read
      */
     public VerifiedNetmapStore(NodeStore store, NodeId self, NetmapVerifier verifier) throws IOException {
-        this.store = store;
+        file = store.netmapFile();
+        identityStore = store.identityStore();
         this.self = self;
         this.verifier = verifier;
-        latestVersion = store.latestVersion();
+        latestVersion = file.latestVersion();
     }
 
     /** Returns the latest accepted version, or {@link StateVersion#NONE} if there is none. */
@@ -97,13 +100,13 @@ public final class VerifiedNetmapStore {
      * @throws CryptoException if no part of it can be verified
      */
     synchronized NetmapVerifier.RestoreResult restore(SignedNetmap stored) {
-        NetmapVerifier.RestoreResult restored = store.pollVerified(stored)
+        NetmapVerifier.RestoreResult restored = file.pollVerified(stored)
                 .map(verified -> new NetmapVerifier.RestoreResult(
                         verified, stored.deltas().size(), null))
                 .orElseGet(() -> verifier.restore(stored));
         VerifiedNetmap verified = restored.verified();
         requireForThisNode(verified.netmap());
-        store.markValidPrefix(new SignedNetmap(stored.base(), stored.deltas().subList(0, restored.deltas())));
+        file.markValidPrefix(new SignedNetmap(stored.base(), stored.deltas().subList(0, restored.deltas())));
         current = verified;
         if (latestVersion.isBefore(verified.stateVersion())) {
             latestVersion = verified.stateVersion();
@@ -119,8 +122,8 @@ public final class VerifiedNetmapStore {
      */
     private void updateTrustBundle(Netmap netmap) throws IOException {
         TrustBundle next = netmap.authorities() == null ? null : verifier.trustBundleAfter(netmap);
-        if (next != null && store.identity().role() == Role.PEER && !next.equals(store.trustBundle())) {
-            store.saveTrustBundle(next);
+        if (next != null && identityStore.identity().role() == Role.PEER && !next.equals(identityStore.trustBundle())) {
+            identityStore.saveTrustBundle(next);
         }
     }
 
@@ -145,7 +148,7 @@ public final class VerifiedNetmapStore {
             rejectedCount.incrementAndGet();
             throw e;
         }
-        store.saveNetmap(signed, received.stateVersion());
+        file.save(signed, received.stateVersion());
         current = received;
         latestVersion = received.stateVersion();
         needsFull = false;
@@ -198,10 +201,10 @@ public final class VerifiedNetmapStore {
             rejectedCount.incrementAndGet();
             throw e;
         }
-        store.appendDelta(line);
+        file.appendDelta(line);
         current = next;
         latestVersion = next.stateVersion();
-        needsFull = store.deltaRatio() > maxGrowth;
+        needsFull = file.deltaRatio() > maxGrowth;
         return next.netmap();
     }
 }

@@ -78,7 +78,7 @@ class NetmapDeltaPersistenceTest {
 
     private VerifiedNetmapStore restored() throws IOException {
         VerifiedNetmapStore netmapStore = netmapStore();
-        netmapStore.restore(new NodeStore(directory).netmap().orElseThrow());
+        netmapStore.restore(new NodeStore(directory).netmapFile().read().orElseThrow());
         return netmapStore;
     }
 
@@ -204,7 +204,7 @@ class NetmapDeltaPersistenceTest {
             Files.write(file(), corrupted);
             VerifiedNetmapStore restarted = netmapStore();
             NetmapVerifier.RestoreResult result =
-                    restarted.restore(new NodeStore(directory).netmap().orElseThrow());
+                    restarted.restore(new NodeStore(directory).netmapFile().read().orElseThrow());
             assertEquals(
                     offset < secondDeltaStart ? 1 : 2,
                     currentRevision(restarted),

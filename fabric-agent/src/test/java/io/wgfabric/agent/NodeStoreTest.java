@@ -22,6 +22,7 @@ import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,7 +61,7 @@ class NodeStoreTest {
         KeyPair tls = store.pendingTlsKeys();
         CertificateAuthority ca = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
         store.completeJoin(
-                new NodeStore.Identity(
+                new IdentityStore.Identity(
                         CLUSTER,
                         NodeId.of(1),
                         new NodeName("a"),
@@ -84,8 +85,8 @@ class NodeStoreTest {
         assertTrue(reopened.hasJoined());
         assertEquals(store.identity(), reopened.identity());
         assertEquals(store.publicKeys(), reopened.publicKeys());
-        assertEquals(SignedNetmap.of("a.b.c"), reopened.netmap().orElseThrow());
-        assertEquals(store.tlsKey(), reopened.tlsKey());
+        assertEquals(SignedNetmap.of("a.b.c"), reopened.netmapFile().read().orElseThrow());
+        assertEquals(store.identityStore().tlsKey(), reopened.identityStore().tlsKey());
     }
 
     @Test
@@ -162,8 +163,8 @@ class NodeStoreTest {
     void nextKeySurvivesRestartAndIsPromoted() throws IOException {
         NodeStore store = joined();
         PrivateKey next = PrivateKey.generate(new SecureRandom());
-        store.saveKeys(store.keys().withNext(InterfaceSlot.MAIN, next));
-        WireGuardKeys restarted = store().keys();
+        store.keyStore().saveKeys(store.keyStore().keys().withNext(InterfaceSlot.MAIN, next));
+        WireGuardKeys restarted = store().keyStore().keys();
         assertEquals(next, restarted.next(InterfaceSlot.MAIN));
         assertEquals(next, restarted.promoted(InterfaceSlot.MAIN).current(InterfaceSlot.MAIN));
         assertFalse(restarted.toString().contains("PrivateKey("), "toString() must not contain private keys");
@@ -200,7 +201,7 @@ class NodeStoreTest {
                 "a new request ID is required once the first attempt's keys are deleted");
         assertNotEquals(keys, store().publicKeys());
         assertNotEquals(tls.getPublic(), store().pendingTlsKeys().getPublic());
-        assertEquals(store().tlsKey(), store().pendingTlsKeys().getPrivate());
+        assertEquals(store().identityStore().tlsKey(), store().pendingTlsKeys().getPrivate());
     }
 
     @ParameterizedTest
@@ -237,14 +238,14 @@ class NodeStoreTest {
     @Test
     void interruptedKeyWriteKeepsOldKeys() throws IOException {
         NodeStore store = joined();
-        WireGuardKeys before = store.keys();
+        WireGuardKeys before = store.keyStore().keys();
         Path blocker = block("wireguard.json");
         PrivateKey next = PrivateKey.generate(new SecureRandom());
-        assertThrows(IOException.class, () -> store.saveKeys(before.withNext(InterfaceSlot.MAIN, next)));
+        assertThrows(IOException.class, () -> store.keyStore().saveKeys(before.withNext(InterfaceSlot.MAIN, next)));
         unblock(blocker);
-        assertEquals(before, store().keys());
-        store().saveKeys(before.withNext(InterfaceSlot.MAIN, next));
-        assertEquals(next, store().keys().next(InterfaceSlot.MAIN));
+        assertEquals(before, store().keyStore().keys());
+        store().keyStore().saveKeys(before.withNext(InterfaceSlot.MAIN, next));
+        assertEquals(next, store().keyStore().keys().next(InterfaceSlot.MAIN));
     }
 
     @ParameterizedTest

@@ -19,6 +19,7 @@ import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,7 +67,7 @@ class TrustBundleUpdateTest {
         KeyPair tls = KeyPairs.generateP256();
         NodeIdentity identity = new NodeIdentity(CLUSTER, role, NodeId.of(1));
         nodeStore.completeJoin(
-                new NodeStore.Identity(
+                new IdentityStore.Identity(
                         CLUSTER, identity.node(), new NodeName("a"), role, List.of(), "wgf0", 51820, 51821, null),
                 tls.getPrivate(),
                 Certificates.encode(oldCa.issueNode(tls.getPublic(), identity, now)),
@@ -77,7 +78,7 @@ class TrustBundleUpdateTest {
 
     private static VerifiedNetmapStore netmapStore(NodeStore store) throws IOException {
         return new VerifiedNetmapStore(
-                store, NodeId.of(1), new NetmapVerifier(CLUSTER, store::trustedCas, InstantSource.system()));
+                store, NodeId.of(1), new NetmapVerifier(CLUSTER, store.identityStore()::trustedCas, InstantSource.system()));
     }
 
     private String netmap(long revision, CertificateAuthority issuer, TrustBundle chain, TrustBundle listed) {
@@ -101,13 +102,13 @@ class TrustBundleUpdateTest {
     @Test
     void persistsTrustBundleAtEachCaRotationStep() throws IOException {
         netmapStore(store).accept(netmap(1, oldCa, published, published));
-        assertEquals(published, store.trustBundle());
+        assertEquals(published, store.identityStore().trustBundle());
         netmapStore(store).accept(netmap(2, newCa, active, active));
-        assertEquals(active, store.trustBundle());
+        assertEquals(active, store.identityStore().trustBundle());
         String last = netmap(3, newCa, retired, retired);
         netmapStore(store).accept(last);
-        assertEquals(retired, store.trustBundle());
-        netmapStore(store).restore(store.netmap().orElseThrow());
+        assertEquals(retired, store.identityStore().trustBundle());
+        netmapStore(store).restore(store.netmapFile().read().orElseThrow());
 
         assertThrows(CryptoException.class, () -> netmapStore(store).accept(netmap(4, oldCa, initial, retired)));
         assertThrows(CryptoException.class, () -> netmapStore(store).accept(netmap(4, oldCa, initial, published)));
@@ -117,9 +118,9 @@ class TrustBundleUpdateTest {
     void offlineNodeCatchesUpWhileOldCaCrossSignsNewCa() throws IOException {
         assertThrows(CryptoException.class, () -> netmapStore(store).accept(netmap(3, newCa, retired, retired)));
         netmapStore(store).accept(netmap(2, newCa, active, active));
-        assertEquals(active, store.trustBundle());
+        assertEquals(active, store.identityStore().trustBundle());
         netmapStore(store).accept(netmap(3, newCa, retired, retired));
-        assertEquals(retired, store.trustBundle());
+        assertEquals(retired, store.identityStore().trustBundle());
     }
 
     @Test
@@ -134,14 +135,14 @@ class TrustBundleUpdateTest {
         assertEquals(
                 new Revision(3),
                 restarted
-                        .restore(store.netmap().orElseThrow())
+                        .restore(store.netmapFile().read().orElseThrow())
                         .verified()
                         .netmap()
                         .revision());
         Files.delete(blocker);
         Files.delete(blocker.resolveSibling("").normalize());
         restarted.accept(last);
-        assertEquals(retired, store.trustBundle());
+        assertEquals(retired, store.identityStore().trustBundle());
     }
 
     @Test
@@ -150,7 +151,7 @@ class TrustBundleUpdateTest {
         CaCertificate foreignEntry = new CaCertificate(2, Certificates.encode(foreignCa.certificate()), null);
 
         netmapStore(store).accept(netmap(1, oldCa, initial, TrustBundle.of(List.of(oldEntry, foreignEntry))));
-        assertEquals(initial, store.trustBundle());
+        assertEquals(initial, store.identityStore().trustBundle());
         assertThrows(
                 CryptoException.class,
                 () -> netmapStore(store).accept(netmap(2, oldCa, initial, TrustBundle.of(List.of(foreignEntry)))));
@@ -162,7 +163,7 @@ class TrustBundleUpdateTest {
                 CryptoException.class, () -> netmapStore(store).accept(netmap(1, oldCa, initial, retired)));
         assertTrue(String.valueOf(thrown.getMessage()).contains("CA"), thrown.getMessage());
         assertThrows(CryptoException.class, () -> {
-            store.saveTrustBundle(published);
+            store.identityStore().saveTrustBundle(published);
             netmapStore(store).accept(netmap(1, oldCa, initial, retired));
         });
     }
@@ -171,13 +172,13 @@ class TrustBundleUpdateTest {
     void netmapDoesNotChangeManagerTrustBundle() throws IOException {
         NodeStore manager = joined(temp.resolve("manager"), Role.MGMT);
         netmapStore(manager).accept(netmap(1, oldCa, published, published));
-        assertEquals(initial, manager.trustBundle());
+        assertEquals(initial, manager.identityStore().trustBundle());
     }
 
     @Test
     void reportsCorruptTrustBundleFile() throws IOException {
         Files.writeString(store.directory().resolve("authorities.json"), "[]");
-        IOException thrown = assertThrows(IOException.class, () -> store.trustBundle());
+        IOException thrown = assertThrows(IOException.class, () -> store.identityStore().trustBundle());
         assertTrue(String.valueOf(thrown.getMessage()).contains("corrupt"), thrown.getMessage());
     }
 }

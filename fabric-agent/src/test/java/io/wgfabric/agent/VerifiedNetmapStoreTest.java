@@ -134,7 +134,7 @@ class VerifiedNetmapStoreTest {
 
         NodeStore store = new NodeStore(directory);
         VerifiedNetmapStore clockAtEpoch = netmapStore(InstantSource.fixed(Instant.EPOCH));
-        SignedNetmap stored = store.netmap().orElseThrow();
+        SignedNetmap stored = store.netmapFile().read().orElseThrow();
 
         assertThrows(CryptoException.class, () -> clockAtEpoch.restore(stored));
         assertThrows(CryptoException.class, () -> restarted.accept(netmap(1, 5_000)));
@@ -158,7 +158,7 @@ class VerifiedNetmapStoreTest {
 
         assertThrows(CryptoException.class, () -> netmapStore.accept(netmap(1, 3)));
         VerifiedNetmapStore restarted = netmapStore();
-        restarted.restore(new NodeStore(directory).netmap().orElseThrow());
+        restarted.restore(new NodeStore(directory).netmapFile().read().orElseThrow());
         CryptoException thrown = assertThrows(CryptoException.class, () -> restarted.accept(netmap(1, 3)));
         assertTrue(String.valueOf(thrown.getMessage()).contains("retired"), thrown.getMessage());
     }

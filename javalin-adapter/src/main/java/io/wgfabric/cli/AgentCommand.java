@@ -10,6 +10,7 @@ import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.cli.support.HostName;
 import io.wgfabric.cli.support.ManagerAddressOption;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.JoinResponse;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -206,7 +207,7 @@ abstract class AgentCommand implements Callable<Integer> {
         public Integer call() throws IOException, InterruptedException {
             logOptions.apply();
             NodeStore store = nodeOptions.store();
-            NodeStore.Identity identity = store.identity();
+            IdentityStore.Identity identity = store.identity();
             nodeOptions.out().println("Starting node " + identity.name() + " on " + identity.interfaceName() + ".");
             nodeOptions.out().flush();
             return agentOptions.runAgent(store, managerOption.addressStrings(), false, nodeOptions.out());

@@ -1,8 +1,8 @@
 package io.wgfabric.cli;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.cli.CommandChannel.FrameType;
 import io.wgfabric.cli.output.Terminal;
+import io.wgfabric.core.storage.NodeFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
@@ -72,7 +72,7 @@ final class CommandServer implements AutoCloseable {
             ServerSocketChannel listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
             try {
                 CommandServer server =
-                        new CommandServer(directory.resolve(NodeStore.COMMAND_SOCKET), listener, acceptor);
+                        new CommandServer(NodeFile.COMMAND_SOCKET.in(directory), listener, acceptor);
                 startDaemon("fabric-commands", server::acceptLoop);
                 return server::close;
             } catch (IOException e) {
@@ -91,7 +91,7 @@ final class CommandServer implements AutoCloseable {
     /** Returns whether a node is running from the given directory and accepting commands. */
     static boolean isListening(Path directory) {
         try {
-            SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve(NodeStore.COMMAND_SOCKET)))
+            SocketChannel.open(UnixDomainSocketAddress.of(NodeFile.COMMAND_SOCKET.in(directory)))
                     .close();
             return true;
         } catch (IOException e) {

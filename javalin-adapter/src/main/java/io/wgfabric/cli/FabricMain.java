@@ -1,12 +1,12 @@
 package io.wgfabric.cli;
 
 import io.wgfabric.agent.LibraryPreloader;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.cli.CommandChannel.Frame;
 import io.wgfabric.cli.CommandChannel.FrameType;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.support.ClientOptions;
 import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.storage.NodeFile;
 import io.wgfabric.core.wire.BuildVersion;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -115,7 +115,7 @@ public final class FabricMain {
         Path dataDir = dataOption == null ? null : Path.of(dataOption);
         boolean local = arguments.get(0).equals("peer")
                 || ClientOptions.operatorFile(optionValue(arguments, "--context"), dataDir) == null;
-        return local ? ClientOptions.resolveDataDir(dataDir).resolve(NodeStore.COMMAND_SOCKET) : null;
+        return local ? NodeFile.COMMAND_SOCKET.in(ClientOptions.resolveDataDir(dataDir)) : null;
     }
 
     private static @Nullable String optionValue(List<String> arguments, String name) {

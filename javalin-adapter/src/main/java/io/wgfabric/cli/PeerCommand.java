@@ -18,8 +18,9 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ClientOptions;
 import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ApiRequests;
-import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.storage.DataDirectory;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -217,7 +218,7 @@ final class PeerCommand {
         @Override
         public Integer call() throws IOException {
             NodeStore store = nodeOptions.store();
-            NodeStore.Identity identity = store.identity();
+            IdentityStore.Identity identity = store.identity();
             NodeClientFactory.of(store).call("POST", "/v1/nodes/" + identity.node() + "/rotate", null, String.class);
             nodeOptions.out().println("Started key rotation for node " + identity.name() + ".");
             nodeOptions.out().flush();
@@ -255,9 +256,9 @@ final class PeerCommand {
         public Integer call() throws IOException {
             // A manager can advertise routes like any node, for example as the exit node for its devices.
             NodeStore managerStore =
-                    ManagerClients.nodeStore(nodeOptions.store().directory());
+                    new NodeStore(DataDirectory.nodeDirectory(nodeOptions.store().directory()));
             NodeStore store = managerStore.hasJoined() ? managerStore : nodeOptions.store();
-            NodeStore.Identity identity = store.identity();
+            IdentityStore.Identity identity = store.identity();
             boolean hub = routes.contains("hub");
             List<String> subnets = NodeCommand.noneToEmpty(routes).stream()
                     .filter(route -> !route.equals("hub"))
@@ -300,7 +301,7 @@ final class PeerCommand {
          * would send it unencrypted once the route is withdrawn.
          */
         private static void requireApprovedRoutesRetained(
-                NodeStore store, NodeStore.Identity identity, List<String> advertised) throws IOException {
+                NodeStore store, IdentityStore.Identity identity, List<String> advertised) throws IOException {
             List<String> withdrawn = LocalStatus.netmap(store, identity)
                     .member(identity.node())
                     .flatMap(self -> Optional.ofNullable(self.routes()))

@@ -93,6 +93,30 @@ final class ModuleBoundariesTest {
     }
 
     @Test
+    void agentDoesNotDependOnManagerLogic() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.wgfabric.agent..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("io.wgfabric.core.manager..")
+                .check(productionClasses);
+    }
+
+    @Test
+    void managerUsesAgentStoresOnlyInLaunchers() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.wgfabric.manager..")
+                .and()
+                .haveNameNotMatching(".*\\.(InProcessAgentLauncher|ServerLauncher)")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("io\\.wgfabric\\.agent\\.(\\w*Store|NetmapFile)")
+                .check(productionClasses);
+    }
+
+    @Test
     void managerDoesNotDependOnWebOrCliFrameworks() {
         noClasses()
                 .that()

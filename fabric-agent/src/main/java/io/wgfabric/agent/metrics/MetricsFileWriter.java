@@ -1,6 +1,6 @@
 package io.wgfabric.agent.metrics;
 
-import io.wgfabric.agent.system.AtomicFiles;
+import io.wgfabric.core.storage.AtomicFiles;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

@@ -1,4 +1,4 @@
-/** Access to the operating system: subprocesses, atomic file writes and UDP ports. */
+/** Access to the operating system: subprocesses and UDP ports. */
 @NullMarked
 package io.wgfabric.agent.system;
 

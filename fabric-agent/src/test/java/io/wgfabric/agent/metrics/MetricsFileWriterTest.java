@@ -3,7 +3,7 @@ package io.wgfabric.agent.metrics;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.agent.system.AtomicFiles;
+import io.wgfabric.core.storage.AtomicFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

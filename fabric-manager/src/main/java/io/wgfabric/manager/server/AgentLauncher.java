@@ -1,8 +1,8 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.util.Optional;
@@ -20,7 +20,7 @@ public interface AgentLauncher {
      * Starts an agent that brings up the manager's interfaces and reconciles them with the netmap until it is closed.
      * The manager's API is already serving when this is called.
      */
-    RunningAgent start(NodeStore node, ServerSettings settings) throws IOException;
+    RunningAgent start(IdentityStore node, ServerSettings settings) throws IOException;
 
     /** A handle to the agent that runs in the manager's process. */
     interface RunningAgent extends AutoCloseable {

@@ -157,7 +157,7 @@ public final class BackupRestorer {
             Actor actor = Actor.system(user);
             BootstrapSubmitter.submit(
                     fabric, actor, "recover:" + epoch, new RecoverCluster(epoch, manager.self(), reason));
-            manager.join(fabric, actor, directory.nodeStore(), settings, advertised);
+            ServerLauncher.joinInitial(manager, fabric, actor, directory, settings, advertised);
             Revision revision = fabric.view().revision();
             directory.saveSettings(settings);
             ServerLauncher.cleanUp(directory, fabric, false);

@@ -1,6 +1,5 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
@@ -14,6 +13,7 @@ import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.state.InternalCommand.RaiseLevel;
+import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.OperatorFile;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
@@ -88,10 +88,11 @@ final class ClusterBootstrap {
     }
 
     /** Commits the cluster and its first manager to the replicated log, and persists the manager's identity. */
-    void commit(ReplicatedFabric fabric, NodeStore node, ServerSettings settings, AdvertisedAddresses advertised)
+    void commit(
+            ReplicatedFabric fabric, DataDirectory directory, ServerSettings settings, AdvertisedAddresses advertised)
             throws IOException {
         BootstrapSubmitter.submit(fabric, ACTOR, "init:bootstrap", bootstrap);
-        manager.join(fabric, ACTOR, node, settings, advertised);
+        ServerLauncher.joinInitial(manager, fabric, ACTOR, directory, settings, advertised);
         if (advertised.services().maxFeatureLevel() > FeatureLevels.INITIAL) {
             BootstrapSubmitter.submit(
                     fabric,

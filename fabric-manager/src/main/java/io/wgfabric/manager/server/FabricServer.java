@@ -1,7 +1,5 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.LeaveClient;
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.api.net.Prefix;
@@ -19,6 +17,7 @@ import io.wgfabric.core.presence.DriftDetector;
 import io.wgfabric.core.presence.MonotonicClock;
 import io.wgfabric.core.presence.PresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.rest.ManagerContext;
 import io.wgfabric.manager.rest.ObservedEndpoints;
 import io.wgfabric.manager.rest.RestService;
@@ -47,7 +46,7 @@ public final class FabricServer implements AutoCloseable {
 
     private final ManagerContext context;
     private final ServerSettings settings;
-    private final NodeStore node;
+    private final IdentityStore node;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicBoolean closing = new AtomicBoolean();
     private final AtomicBoolean removed = new AtomicBoolean();
@@ -56,7 +55,7 @@ public final class FabricServer implements AutoCloseable {
     /** The resources to close, in reverse order of creation. */
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 
-    private FabricServer(ManagerContext context, ServerSettings settings, NodeStore node) {
+    private FabricServer(ManagerContext context, ServerSettings settings, IdentityStore node) {
         this.context = context;
         this.settings = settings;
         this.node = node;
@@ -158,7 +157,7 @@ public final class FabricServer implements AutoCloseable {
      */
     public static void erase(Path dataDirectory) throws IOException {
         try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
-            LeaveClient.tearDown(directory.nodeStore());
+            InProcessAgentLauncher.tearDown(directory.identityStore());
             directory.discard();
         }
     }
@@ -181,7 +180,7 @@ public final class FabricServer implements AutoCloseable {
             SealingKeyFile keyFile,
             ManagerCredentials credentials)
             throws IOException {
-        NodeStore node = directory.nodeStore();
+        IdentityStore node = directory.identityStore();
         SealingKeyUpdater sealingKeyUpdater =
                 new SealingKeyUpdater(keyFile, node.identity().node());
         ClusterKeyring keyring =
@@ -227,7 +226,7 @@ public final class FabricServer implements AutoCloseable {
 
     private void startServices(
             DataDirectory directory,
-            NodeStore node,
+            IdentityStore node,
             AdvertisedAddresses advertised,
             ManagerAddressBook addressBook,
             SealingKeyUpdater sealingKeyUpdater,
@@ -340,7 +339,7 @@ public final class FabricServer implements AutoCloseable {
      */
     private void tearDownInterfaces() {
         try {
-            LeaveClient.tearDown(node);
+            InProcessAgentLauncher.tearDown(node);
         } catch (IOException | NetworkConfigException e) {
             LOGGER.log(Level.ERROR, e.getMessage());
         }

@@ -1,13 +1,20 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.Agent;
+import io.wgfabric.agent.LeaveClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.backend.WireGuardBackends;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -25,8 +32,30 @@ public final class InProcessAgentLauncher implements AgentLauncher {
     }
 
     @Override
-    public RunningAgent start(NodeStore node, ServerSettings settings) throws IOException {
-        return new AgentHandle(Agent.start(node, List.of(settings.localAddress().toString())));
+    public RunningAgent start(IdentityStore node, ServerSettings settings) throws IOException {
+        return new AgentHandle(Agent.start(new NodeStore(node), List.of(settings.localAddress().toString())));
+    }
+
+    /** Deletes the interfaces and reverts the host configuration that the agent created. */
+    static void tearDown(IdentityStore node) throws IOException {
+        LeaveClient.tearDown(new NodeStore(node));
+    }
+
+    /**
+     * Returns the netmap stored by the agent or by the manager's join, whichever is later.
+     *
+     * @throws io.wgfabric.core.crypto.CryptoException if verification fails
+     */
+    static Netmap loadNetmap(DataDirectory directory, InstantSource clock) throws IOException {
+        IdentityStore node = directory.identityStore();
+        SignedNetmap stored = new NodeStore(node)
+                .netmapFile()
+                .read()
+                .orElseThrow(() -> new IOException("no netmap found in " + directory.root()));
+        return new NetmapVerifier(node.identity().cluster(), node::trustedCas, clock)
+                .restore(stored)
+                .verified()
+                .netmap();
     }
 
     private record AgentHandle(Agent agent) implements RunningAgent {

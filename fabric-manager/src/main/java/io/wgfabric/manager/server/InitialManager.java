@@ -1,23 +1,18 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.node.ManagerServices;
-import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.JoinNode;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.storage.ServerSettings;
-import java.io.IOException;
 import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
@@ -42,38 +37,33 @@ record InitialManager(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair, X
         return new ManagerCredentials(tlsKeyPair.getPrivate(), certificate, keyring.trustBundle());
     }
 
-    /** Registers this manager as a cluster node and persists its identity. */
-    void join(
+    /** Registers this manager as a cluster node, and returns the first netmap that contains it. */
+    Netmap register(
             ReplicatedFabric fabric,
             Actor actor,
-            NodeStore node,
+            NodeKeys keys,
             ServerSettings settings,
-            AdvertisedAddresses advertised)
-            throws IOException {
-        NodeKeys keys = node.createKeys();
-        NodeEndpoints endpoints = advertised.endpoints();
-        ManagerServices services = advertised.services();
+            AdvertisedAddresses advertised) {
+        NodeName name = new NodeName(settings.name());
         BootstrapSubmitter.submit(
                 fabric,
                 actor,
                 "first-manager:" + self,
-                new JoinNode(null, self, Role.MGMT, new NodeName(settings.name()), keys, endpoints, services));
-        Netmap netmap = Netmap.of(fabric.view()).orElseThrow();
-        node.completeJoin(
-                new NodeStore.Identity(
-                        keyring.cluster(),
-                        self,
-                        netmap.member(self).orElseThrow().name(),
-                        Role.MGMT,
-                        List.of(services.api()),
-                        settings.tunnel() ? settings.interfaceName() : null,
-                        endpoints.mainPort(),
-                        endpoints.sparePort(),
-                        settings.advertise()),
-                tlsKeyPair.getPrivate(),
-                Certificates.encode(certificate),
-                keyring.trustBundle(),
-                SignedNetmap.of(keyring.signer().sign(netmap)));
+                new JoinNode(null, self, Role.MGMT, name, keys, advertised.endpoints(), advertised.services()));
+        return Netmap.of(fabric.view()).orElseThrow();
+    }
+
+    IdentityStore.Identity identity(Netmap netmap, ServerSettings settings, AdvertisedAddresses advertised) {
+        return new IdentityStore.Identity(
+                keyring.cluster(),
+                self,
+                netmap.member(self).orElseThrow().name(),
+                Role.MGMT,
+                List.of(advertised.services().api()),
+                settings.tunnel() ? settings.interfaceName() : null,
+                advertised.endpoints().mainPort(),
+                advertised.endpoints().sparePort(),
+                settings.advertise());
     }
 
     @Override

@@ -1,13 +1,14 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
+import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.CertificateIssuer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.presence.ClusterClock;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger;
@@ -23,11 +24,11 @@ import java.util.Optional;
 final class ManagerCertificateRenewer {
     private static final Logger LOGGER = System.getLogger(ManagerCertificateRenewer.class.getName());
 
-    private final NodeStore store;
+    private final IdentityStore store;
     private final ManagerCredentials credentials;
     private final ClusterClock clock;
 
-    ManagerCertificateRenewer(NodeStore store, ManagerCredentials credentials, ClusterClock clock) {
+    ManagerCertificateRenewer(IdentityStore store, ManagerCredentials credentials, ClusterClock clock) {
         this.store = store;
         this.credentials = credentials;
         this.clock = clock;
@@ -79,7 +80,7 @@ final class ManagerCertificateRenewer {
             if (credentials.trustBundle().generationOf(renewed) == 0) {
                 return;
             }
-            store.saveCertificate(renewed);
+            store.saveCertificate(Certificates.encode(renewed));
             credentials.setCertificate(renewed);
             LOGGER.log(
                     Level.INFO,

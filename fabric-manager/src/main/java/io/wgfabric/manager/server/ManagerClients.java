@@ -1,6 +1,5 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.Role;
@@ -8,6 +7,7 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.OperatorFile;
 import io.wgfabric.manager.storage.ServerSettings;
@@ -121,7 +121,7 @@ public final class ManagerClients {
                     DataDirectory.apiAddresses(dataDirectory),
                     Files.exists(file)
                             ? OperatorFile.read(file)
-                            : nodeStore(dataDirectory).certificate());
+                            : identityStore(dataDirectory).certificate());
             if (client == null || !currentKey.equals(cacheKey)) {
                 client = forDataDirectoryWithTrust(dataDirectory).client();
                 // Prefer the local address, because connections to it survive a change of the host's address.
@@ -140,7 +140,7 @@ public final class ManagerClients {
         Path file = DataDirectory.operatorFile(dataDirectory);
         try {
             List<String> managers = DataDirectory.apiAddresses(dataDirectory);
-            NodeStore node = new NodeStore(DataDirectory.nodeDirectory(dataDirectory));
+            IdentityStore node = identityStore(dataDirectory);
             if (Files.exists(file)) {
                 OperatorFile operator = OperatorFile.read(file);
                 // Prefer the manager's trust bundle, which follows CA rotations even if the operator file is unused.
@@ -148,7 +148,7 @@ public final class ManagerClients {
                 return forOperator(operator, managers, managerTrust(trustBundle, operator.cluster()));
             }
             if (node.hasJoined() && !managers.isEmpty()) {
-                NodeStore.Identity identity = node.identity();
+                IdentityStore.Identity identity = node.identity();
                 ClusterTrustManager trust = managerTrust(node::trustedCas, identity.cluster());
                 return new ClientWithTrust(
                         new ControlClient(ManagerCredentials.of(node).sslContext(trust), managers, null), trust);
@@ -188,14 +188,13 @@ public final class ManagerClients {
                 .client();
     }
 
-    /** Returns the node store in a manager's data directory. */
-    public static NodeStore nodeStore(Path dataDirectory) {
-        return new NodeStore(DataDirectory.nodeDirectory(dataDirectory));
+    private static IdentityStore identityStore(Path dataDirectory) {
+        return new IdentityStore(DataDirectory.nodeDirectory(dataDirectory));
     }
 
     /** Returns the paths of a manager's files that contain secrets. Some of them may not exist. */
     public static List<Path> secretFiles(Path dataDirectory, ServerSettings settings) {
-        List<Path> files = new ArrayList<>(nodeStore(dataDirectory).secretFiles());
+        List<Path> files = new ArrayList<>(identityStore(dataDirectory).directory().secretFiles());
         files.add(DataDirectory.operatorFile(dataDirectory));
         files.add(DataDirectory.sealingKey(dataDirectory, settings));
         return List.copyOf(files);

@@ -1,6 +1,5 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
@@ -8,6 +7,7 @@ import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
@@ -32,7 +32,7 @@ final class ManagerCredentials {
         this.trustBundle = trustBundle;
     }
 
-    static ManagerCredentials of(NodeStore node) throws IOException {
+    static ManagerCredentials of(IdentityStore node) throws IOException {
         return new ManagerCredentials(node.tlsKey(), node.certificate(), node.trustBundle());
     }
 

@@ -1,6 +1,5 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -14,6 +13,7 @@ import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.jgroups.OfflineLog;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.DataDirectory.EpochState;
@@ -77,7 +77,7 @@ public final class QuorumRecovery implements AutoCloseable {
     private final DataDirectory directory;
     private final ServerEnvironment environment;
     private final ServerSettings settings;
-    private final NodeStore.Identity identity;
+    private final IdentityStore.Identity identity;
     private final FabricView storedView;
     private final RecoveryPlan plan;
 
@@ -85,7 +85,7 @@ public final class QuorumRecovery implements AutoCloseable {
             DataDirectory directory,
             ServerEnvironment environment,
             ServerSettings settings,
-            NodeStore.Identity identity,
+            IdentityStore.Identity identity,
             FabricView storedView,
             RecoveryPlan plan) {
         this.directory = directory;
@@ -105,7 +105,7 @@ public final class QuorumRecovery implements AutoCloseable {
         DataDirectory directory = DataDirectory.open(dataDirectory);
         try {
             ServerSettings settings = directory.settings();
-            NodeStore.Identity identity = directory.nodeStore().identity();
+            IdentityStore.Identity identity = directory.identityStore().identity();
             if (!directory.hasLog()) {
                 throw new IOException(
                         "the Raft log is missing on this manager; recover on another manager or restore a backup");
@@ -124,7 +124,7 @@ public final class QuorumRecovery implements AutoCloseable {
         }
     }
 
-    private static OfflineLog openStoppedLog(DataDirectory directory, NodeStore.Identity identity) throws IOException {
+    private static OfflineLog openStoppedLog(DataDirectory directory, IdentityStore.Identity identity) throws IOException {
         return OfflineLog.open(
                 directory.raftDirectory(),
                 identity.cluster().text(),
@@ -246,7 +246,7 @@ public final class QuorumRecovery implements AutoCloseable {
 
     /** Returns an SSL context that presents this manager's certificate and trusts the managers of its cluster. */
     private SSLContext managerTls() throws IOException {
-        ManagerCredentials credentials = ManagerCredentials.of(directory.nodeStore());
+        ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
         return credentials.sslContext(new ClusterTrustManager(
                 credentials::trustBundle, identity.cluster(), other -> other.role() == Role.MGMT, environment.clock()));
     }
@@ -272,7 +272,7 @@ public final class QuorumRecovery implements AutoCloseable {
                 identity.node(),
                 settings,
                 directory,
-                ManagerCredentials.of(directory.nodeStore()),
+                ManagerCredentials.of(directory.identityStore()),
                 false,
                 new ManagerAddressBook(identity.node(), ManagerAddresses.NONE),
                 environment);

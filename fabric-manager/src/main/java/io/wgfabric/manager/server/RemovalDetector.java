@@ -1,6 +1,5 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.common.Role;
@@ -8,6 +7,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.storage.DataDirectory;
 import java.io.IOException;
@@ -56,7 +56,7 @@ final class RemovalDetector {
     /** Creates a detector that uses the newer state version of the stored netmap and the replica. */
     static RemovalDetector of(DataDirectory directory, ManagerCredentials credentials, ReplicatedFabric fabric)
             throws IOException {
-        NodeStore.Identity identity = directory.nodeStore().identity();
+        IdentityStore.Identity identity = directory.identityStore().identity();
         ClusterTrustManager trust = new ClusterTrustManager(
                 credentials::trustBundle,
                 identity.cluster(),
@@ -64,7 +64,7 @@ final class RemovalDetector {
                 fabric.clock());
         StateVersion storedVersion;
         try {
-            storedVersion = directory.loadNetmap(fabric.clock()).stateVersion();
+            storedVersion = InProcessAgentLauncher.loadNetmap(directory, fabric.clock()).stateVersion();
         } catch (CryptoException e) {
             LOGGER.log(Level.WARNING, "Cannot verify the stored netmap: {0}", e.getMessage());
             storedVersion = StateVersion.NONE;

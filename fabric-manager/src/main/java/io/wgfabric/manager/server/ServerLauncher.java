@@ -9,11 +9,16 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.HostPort;
@@ -21,8 +26,8 @@ import io.wgfabric.manager.storage.InitCleanupHook;
 import io.wgfabric.manager.storage.SealingKeyFile;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
-import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -66,7 +71,7 @@ final class ServerLauncher {
                     true,
                     addressBook,
                     environment);
-            bootstrap.commit(fabric, directory.nodeStore(), settings, advertised);
+            bootstrap.commit(fabric, directory, settings, advertised);
             directory.saveOperator(bootstrap.operatorFile(advertised.services().api()));
             directory.saveSettings(settings);
             return FabricServer.serve(
@@ -95,14 +100,15 @@ final class ServerLauncher {
             keyFile = SealingKeyFile.openForJoin(keyPath, environment.passphrase());
             directory.markKeyFileCreated(keyPath);
             advertised = baseAddresses.withKey(keyFile.managerKey().publicKey());
+            NodeStore node = new NodeStore(directory.identityStore());
             JoinResponse response = JoinClient.join(
-                    directory.nodeStore(), joinOptions(settings, token, managers, advertised), environment.progress());
+                    node, joinOptions(settings, token, managers, advertised), environment.progress());
             Bytes sealingKey = response.sealingKey();
             if (sealingKey == null) {
                 throw new ControlException(403, "untrusted", "the join response contains no sealing key");
             }
             keyFile.replace(sealingKey.toArray());
-            Netmap netmap = directory.loadNetmap(environment.clock());
+            Netmap netmap = InProcessAgentLauncher.loadNetmap(directory, environment.clock());
             directory.saveEpoch(new DataDirectory.EpochState(netmap.epoch(), false, null));
             // Persist all manager addresses now, because a recovery may exclude this manager before it learns them from
             // the log.
@@ -110,14 +116,34 @@ final class ServerLauncher {
             directory.saveSettings(settings);
         } catch (ControlException e) {
             // Without a response, the cluster may have admitted this node, so keep the directory for a retry.
-            cleanUp(directory, null, e.hadNoEffect() && !directory.nodeStore().hasJoined());
+            cleanUp(directory, null, e.hadNoEffect() && !directory.identityStore().hasJoined());
             throw e;
         } catch (IOException | RuntimeException e) {
             // Once the cluster has admitted this node, the directory holds the only copy of its identity and keys.
-            cleanUp(directory, null, !directory.nodeStore().hasJoined());
+            cleanUp(directory, null, !directory.identityStore().hasJoined());
             throw e;
         }
         return resume(directory, settings, advertised, environment, keyFile, true);
+    }
+
+    /** Joins the sole manager of a new or restored cluster through its own replica, and persists its node files. */
+    static void joinInitial(
+            InitialManager manager,
+            ReplicatedFabric fabric,
+            Actor actor,
+            DataDirectory directory,
+            ServerSettings settings,
+            AdvertisedAddresses advertised)
+            throws IOException {
+        NodeStore node = new NodeStore(directory.identityStore());
+        NodeKeys keys = node.createKeys();
+        Netmap netmap = manager.register(fabric, actor, keys, settings, advertised);
+        node.completeJoin(
+                manager.identity(netmap, settings, advertised),
+                manager.tlsKeyPair().getPrivate(),
+                Certificates.encode(manager.certificate()),
+                manager.keyring().trustBundle(),
+                SignedNetmap.of(manager.keyring().signer().sign(netmap)));
     }
 
     private static JoinClient.JoinOptions joinOptions(
@@ -180,8 +206,8 @@ final class ServerLauncher {
      */
     private static void requireNoClone(DataDirectory directory, ServerSettings stored, ServerEnvironment environment)
             throws IOException {
-        NodeStore.Identity identity = directory.nodeStore().identity();
-        ManagerCredentials credentials = ManagerCredentials.of(directory.nodeStore());
+        IdentityStore.Identity identity = directory.identityStore().identity();
+        ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
         HostPort api = stored.apiAddress();
         ClusterTrustManager selfTrust = new ClusterTrustManager(
                 credentials::trustBundle,
@@ -214,10 +240,10 @@ final class ServerLauncher {
             throws IOException {
         ReplicatedFabric fabric = null;
         try {
-            NodeStore.Identity identity = directory.nodeStore().identity();
+            IdentityStore.Identity identity = directory.identityStore().identity();
             DataDirectory.EpochState epoch = directory.epoch();
             requireIntact(directory, epoch);
-            ManagerCredentials credentials = ManagerCredentials.of(directory.nodeStore());
+            ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
             ManagerAddressBook addressBook = loadAddressBook(directory, identity.node(), environment.clock());
             fabric = ReplicaLauncher.open(
                     identity.cluster(),
@@ -263,7 +289,7 @@ final class ServerLauncher {
             throws IOException {
         ManagerAddressBook addressBook = new ManagerAddressBook(self, directory.managers());
         try {
-            addressBook.addNames(directory.loadNetmap(clock));
+            addressBook.addNames(InProcessAgentLauncher.loadNetmap(directory, clock));
         } catch (CryptoException e) {
             LOGGER.log(Level.WARNING, "Cannot verify the stored netmap: {0}", e.getMessage());
         }
@@ -298,10 +324,10 @@ final class ServerLauncher {
             ServerEnvironment environment)
             throws IOException {
         ManagerCertificateRenewer renewer =
-                new ManagerCertificateRenewer(directory.nodeStore(), credentials, fabric.clock());
+                new ManagerCertificateRenewer(directory.identityStore(), credentials, fabric.clock());
         AtomicBoolean warned = new AtomicBoolean();
         SealingKeyUpdater sealingKeyUpdater =
-                new SealingKeyUpdater(keyFile, directory.nodeStore().identity().node());
+                new SealingKeyUpdater(keyFile, directory.identityStore().identity().node());
         return () -> {
             FabricView view = fabric.view();
             if (view.cluster().isEmpty()) {

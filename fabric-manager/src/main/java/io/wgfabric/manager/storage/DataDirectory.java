@@ -1,16 +1,14 @@
 package io.wgfabric.manager.storage;
 
-import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.system.AtomicFiles;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.ManagerServices;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
-import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.netmap.NetmapVerifier;
-import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.storage.AtomicFiles;
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.storage.NodeFile;
 import io.wgfabric.jgroups.OfflineLog;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -24,7 +22,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.X509Certificate;
-import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -51,7 +48,6 @@ public final class DataDirectory implements AutoCloseable {
     private static final String NODE = "node";
 
     /** The file in the node directory that exists while a join request is unanswered. */
-    private static final String JOINING = "joining.json";
 
     private static final Logger LOGGER = System.getLogger(DataDirectory.class.getName());
 
@@ -197,8 +193,8 @@ public final class DataDirectory implements AutoCloseable {
         boolean logExists = Files.exists(root.resolve(RAFT));
         // These files exist only if the manager joined a cluster or served; an interrupted init does not leave them.
         boolean admitted = Files.exists(root.resolve(MANAGERS))
-                || Files.exists(root.resolve(NODE).resolve(JOINING))
-                || (nodeStore().hasJoined() && !logExists);
+                || identityStore().directory().exists(NodeFile.PENDING_JOIN)
+                || (identityStore().hasJoined() && !logExists);
         if (admitted && logExists) {
             throw new IOException(root.resolve(SETTINGS) + " is missing, but " + root
                     + " contains other manager data; restore the file from a backup, or use a different --data");
@@ -277,8 +273,8 @@ public final class DataDirectory implements AutoCloseable {
         return root;
     }
 
-    public NodeStore nodeStore() {
-        return new NodeStore(root.resolve(NODE));
+    public IdentityStore identityStore() {
+        return new IdentityStore(root.resolve(NODE));
     }
 
     /** Returns the manager's local API address, or empty if the directory contains no manager. */
@@ -363,20 +359,6 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns this manager's stored netmap, which is at least as recent as its join.
-     *
-     * @throws io.wgfabric.core.crypto.CryptoException if verification fails
-     */
-    public Netmap loadNetmap(InstantSource clock) throws IOException {
-        NodeStore node = nodeStore();
-        SignedNetmap stored = node.netmap().orElseThrow(() -> new IOException("no netmap found in " + root));
-        return new NetmapVerifier(node.identity().cluster(), node::trustedCas, clock)
-                .restore(stored)
-                .verified()
-                .netmap();
-    }
-
     /** Undoes {@link #create} and deletes everything written since. */
     public void discard() throws IOException {
         erase();
@@ -398,7 +380,7 @@ public final class DataDirectory implements AutoCloseable {
         if (createdKeyFile != null) {
             SealingKeyFile.erase(createdKeyFile);
         }
-        nodeStore().erase();
+        identityStore().directory().erase();
         deleteTree(root.resolve(RAFT));
     }
 

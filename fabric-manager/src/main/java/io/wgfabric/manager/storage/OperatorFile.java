@@ -1,9 +1,9 @@
 package io.wgfabric.manager.storage;
 
-import io.wgfabric.agent.system.AtomicFiles;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.manager.oidc.OpenIdClient;
 import io.wgfabric.manager.oidc.SignInRejectedException;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.wgfabric.manager.storage;
 
-import io.wgfabric.agent.system.AtomicFiles;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.ManagerKey;
 import io.wgfabric.core.crypto.PassphraseCipher;
+import io.wgfabric.core.storage.AtomicFiles;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

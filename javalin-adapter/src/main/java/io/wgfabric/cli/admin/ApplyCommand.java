@@ -1,7 +1,6 @@
 package io.wgfabric.cli.admin;
 
 import io.wgfabric.agent.client.ControlException;
-import io.wgfabric.agent.system.AtomicFiles;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Operator;
@@ -10,6 +9,7 @@ import io.wgfabric.cli.output.TableCells;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.core.storage.AtomicFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

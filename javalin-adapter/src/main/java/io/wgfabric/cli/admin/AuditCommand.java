@@ -1,7 +1,6 @@
 package io.wgfabric.cli.admin;
 
 import io.wgfabric.agent.client.ControlException;
-import io.wgfabric.agent.system.AtomicFiles;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.cli.output.TableCells;
 import io.wgfabric.cli.output.TextTable;
@@ -9,6 +8,7 @@ import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.AuditVerifier;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.storage.AtomicFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,8 +1,8 @@
 package io.wgfabric.cli.admin;
 
-import io.wgfabric.agent.system.AtomicFiles;
 import io.wgfabric.cli.support.ClientOptions;
 import io.wgfabric.core.backup.Backup;
+import io.wgfabric.core.storage.AtomicFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;

@@ -1,6 +1,5 @@
 package io.wgfabric.cli.admin;
 
-import io.wgfabric.agent.system.AtomicFiles;
 import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -17,6 +16,7 @@ import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.NodeNameCompleter;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
 import io.wgfabric.core.wire.DeviceMessages.AddDeviceResponse;
 import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;

@@ -1,7 +1,6 @@
 package io.wgfabric.cli.admin;
 
 import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.system.AtomicFiles;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.cli.output.OutputPrinter;
@@ -13,6 +12,7 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.PinnedTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.ApiResponses;
 import io.wgfabric.core.wire.ApiResponses.IdentityProviderInfo;
 import io.wgfabric.core.wire.ApiResponses.SignInOptions;

@@ -2,7 +2,6 @@ package io.wgfabric.cli.admin;
 
 import static io.wgfabric.cli.support.ClientOptions.encode;
 
-import io.wgfabric.agent.system.AtomicFiles;
 import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TextTable;
@@ -11,6 +10,7 @@ import io.wgfabric.cli.support.ClientOptions;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.CreateOperatorResponse;
 import io.wgfabric.manager.storage.OperatorFile;

@@ -15,6 +15,7 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.server.ConnectivityProbe;
 import io.wgfabric.manager.server.ManagerClients;
 import io.wgfabric.manager.storage.HostPort;
@@ -97,7 +98,7 @@ public final class Doctor {
             return null;
         }
         return installation.settings() == null
-                ? new ManagerClients.ClientWithTrust(NodeClientFactory.of(node), NodeClientFactory.trustManager(node))
+                ? new ManagerClients.ClientWithTrust(NodeClientFactory.of(node), NodeClientFactory.trustManager(node.identityStore()))
                 : ManagerClients.forDataDirectoryWithTrust(installation.dataDir());
     }
 
@@ -140,7 +141,7 @@ public final class Doctor {
 
     private void checkNode(NodeInstallation installation, NodeStore node) {
         try {
-            X509Certificate certificate = node.certificate();
+            X509Certificate certificate = node.identityStore().certificate();
             Instant now = clock.instant();
             add(NodeChecks.checkCertificate(
                     certificate.getNotBefore().toInstant(),
@@ -148,12 +149,12 @@ public final class Doctor {
                     now,
                     CertificateRenewalPolicy.isNotYetValid(certificate, now) ? clockOffset(installation) : null,
                     installation.startCommand()));
-            NodeStore.Identity identity = node.identity();
+            IdentityStore.Identity identity = node.identity();
             ServerSettings settings = installation.settings();
             if (settings != null) {
                 checkManagerPorts(settings, installation);
             }
-            if (identity.interfaceName() != null && node.netmap().isPresent()) {
+            if (identity.interfaceName() != null && node.netmapFile().read().isPresent()) {
                 String name = identity.interfaceName();
                 int port = settings == null ? identity.mainPort() : settings.wireguardPort();
                 add(NodeChecks.checkInterface(
@@ -233,7 +234,7 @@ public final class Doctor {
         if (node == null) {
             return;
         }
-        NodeStore.Identity identity = node.identity();
+        IdentityStore.Identity identity = node.identity();
         if (reports.stream().anyMatch(report -> report.status() != null)) {
             checkNodeStatus(installation, identity, connection.client());
         }
@@ -243,7 +244,7 @@ public final class Doctor {
         }
     }
 
-    private void checkRouting(NodeStore node, NodeStore.Identity identity, String startCommand) {
+    private void checkRouting(NodeStore node, IdentityStore.Identity identity, String startCommand) {
         try {
             Netmap netmap = LocalStatus.netmap(node, identity);
             add(NodeChecks.checkRouting(
@@ -284,7 +285,7 @@ public final class Doctor {
         findings.addAll(HostChecks.checkNeighborLimits(nodes, HostProbe.neighborLimits()));
     }
 
-    private void checkNodeStatus(NodeInstallation installation, NodeStore.Identity identity, ControlClient client) {
+    private void checkNodeStatus(NodeInstallation installation, IdentityStore.Identity identity, ControlClient client) {
         try {
             String body = client.call("GET", "/v1/nodes/" + identity.node(), null, String.class);
             add(ManagerChecks.checkNodeStatus(Json.mapper().readTree(body), installation.startCommand()));

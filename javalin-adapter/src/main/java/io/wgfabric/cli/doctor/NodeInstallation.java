@@ -3,6 +3,7 @@ package io.wgfabric.cli.doctor;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,7 +27,8 @@ record NodeInstallation(
             throw new IOException("permission denied for " + dataDir + "; run as root or as its owner");
         }
         if (Files.exists(dataDir.resolve("settings.json"))) {
-            return new NodeInstallation(dataDir, ManagerClients.nodeStore(dataDir), FabricServer.settings(dataDir));
+            NodeStore node = new NodeStore(DataDirectory.nodeDirectory(dataDir));
+            return new NodeInstallation(dataDir, node, FabricServer.settings(dataDir));
         }
         NodeStore store = new NodeStore(dataDir);
         return new NodeInstallation(dataDir, store.hasJoined() ? store : null, null);
@@ -53,7 +55,7 @@ record NodeInstallation(
             paths.add(node.directory());
             paths.addAll(ManagerClients.secretFiles(dataDir, settings));
         } else {
-            paths.addAll(node.secretFiles());
+            paths.addAll(node.identityStore().directory().secretFiles());
         }
         return paths;
     }

@@ -1,7 +1,7 @@
 package io.wgfabric.cli.support;
 
-import io.wgfabric.agent.system.AtomicFiles;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.manager.storage.OperatorFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

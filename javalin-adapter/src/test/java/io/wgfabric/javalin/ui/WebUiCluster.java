@@ -13,6 +13,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.server.AgentLauncher;
 import io.wgfabric.manager.server.FabricServer;
@@ -86,8 +87,8 @@ final class WebUiCluster implements AutoCloseable {
         }
 
         @Override
-        public RunningAgent start(NodeStore node, ServerSettings settings) throws IOException {
-            nodes.startHeartbeats(settings.name(), node);
+        public RunningAgent start(IdentityStore node, ServerSettings settings) throws IOException {
+            nodes.startHeartbeats(settings.name(), new NodeStore(node));
             return new RunningAgent() {
                 @Override
                 public Optional<Endpoint> observedEndpoint(NodeId other) {

@@ -125,13 +125,13 @@ class AgentAdmissionTest {
                             .isString());
             assertEquals("pending", status("web-1"));
             assertEquals(0, backend.changes.get());
-            assertTrue(store("web-1").netmap().isEmpty());
+            assertTrue(store("web-1").netmapFile().read().isEmpty());
 
             operator.call("POST", "/v1/nodes/web-1/approve", null, Void.class);
 
             await().atMost(TIMEOUT).until(() -> backend.changes.get() > 0);
             await().atMost(TIMEOUT).until(() -> status("web-1").equals("online"));
-            assertTrue(store("web-1").netmap().isPresent());
+            assertTrue(store("web-1").netmapFile().read().isPresent());
             assertEquals("web-1", agent.identity().name().text());
         }
     }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.system.AtomicFiles;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Outcome;
@@ -20,6 +19,7 @@ import io.wgfabric.api.security.Operator;
 import io.wgfabric.cli.FabricCommand;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.OperatorFile;
 import java.io.IOException;

@@ -80,11 +80,11 @@ class CaRotationTest {
     private static void awaitRotated(FabricServer server, Path dataDirectory, int oldestGeneration) {
         NodeStore node = new NodeStore(DataDirectory.nodeDirectory(dataDirectory));
         await().atMost(TIMEOUT).until(() -> {
-            TrustBundle trustBundle = node.trustBundle();
+            TrustBundle trustBundle = node.identityStore().trustBundle();
             return keys(server).used() == 2
                     && keys(server).oldest() == oldestGeneration
                     && trustBundle.entries().size() == 3 - oldestGeneration
-                    && trustBundle.generationOf(node.certificate()) == 2;
+                    && trustBundle.generationOf(node.identityStore().certificate()) == 2;
         });
     }
 
@@ -123,7 +123,7 @@ class CaRotationTest {
             renewal.renewIfDue();
             return renewal.caGeneration() == 2;
         });
-        assertEquals(2, store.trustBundle().generationOf(store.certificate()));
+        assertEquals(2, store.identityStore().trustBundle().generationOf(store.identityStore().certificate()));
         var unused = client.call(
                 "POST",
                 "/v1/heartbeat",
@@ -186,17 +186,17 @@ class CaRotationTest {
             TestPeer latePeer = TestPeer.join(root.resolve("late"), oldToken);
             assertEquals(
                     2,
-                    latePeer.store().trustBundle().generationOf(latePeer.store().certificate()));
+                    latePeer.store().identityStore().trustBundle().generationOf(latePeer.store().identityStore().certificate()));
             TestPeer newPeer =
                     TestPeer.join(root.resolve("new"), TestCluster.issueToken(managers.get(2), Role.PEER, 1));
             newPeer.acceptNetmap(newPeer.awaitNetmap());
-            X509Certificate oldCertificate = stalePeer.store().certificate();
-            TrustBundle overlapBundle = onlinePeer.store().trustBundle();
+            X509Certificate oldCertificate = stalePeer.store().identityStore().certificate();
+            TrustBundle overlapBundle = onlinePeer.store().identityStore().trustBundle();
             for (FabricServer manager : managers) {
                 assertFalse(stalePeer.awaitNetmap(api(manager)).isEmpty());
                 assertTrue(
                         attacker.canAccessApi(manager, overlapBundle) && attacker.canReplicate(manager, overlapBundle));
-                assertTrue(attacker.canAccessApi(manager, stalePeer.store().tlsKey(), oldCertificate, overlapBundle));
+                assertTrue(attacker.canAccessApi(manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, overlapBundle));
             }
             Bytes pinnedCa = OperatorFile.read(file).authority();
             var unused = ManagerClients.forOperator(file).call("GET", "/v1/nodes", null, String.class);
@@ -216,13 +216,13 @@ class CaRotationTest {
                 for (FabricServer manager : managers) {
                     peer.acceptNetmap(peer.awaitNetmap(api(manager)));
                 }
-                assertEquals(1, peer.store().trustBundle().entries().size());
+                assertEquals(1, peer.store().identityStore().trustBundle().entries().size());
                 peer.restarted().acceptNetmap(peer.awaitNetmap());
             }
-            TrustBundle finalBundle = onlinePeer.store().trustBundle();
+            TrustBundle finalBundle = onlinePeer.store().identityStore().trustBundle();
             for (FabricServer manager : managers) {
                 assertFalse(attacker.canAccessApi(manager, finalBundle) || attacker.canReplicate(manager, finalBundle));
-                assertFalse(attacker.canAccessApi(manager, stalePeer.store().tlsKey(), oldCertificate, finalBundle));
+                assertFalse(attacker.canAccessApi(manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, finalBundle));
                 ControlClient pinnedToOld = NodeClientFactory.of(stalePeer.store(), List.of(api(manager)));
                 assertThrows(ControlException.class, () -> pinnedToOld.call("GET", "/v1/netmap", null, String.class));
             }
@@ -281,7 +281,7 @@ class CaRotationTest {
             cluster.run("m3");
             for (TestPeer peer : List.of(offlinePeer, onlinePeer)) {
                 assertEquals(3, peer.acceptNetmap(peer.awaitNetmap()).epoch());
-                assertEquals(1, peer.store().trustBundle().entries().size());
+                assertEquals(1, peer.store().identityStore().trustBundle().entries().size());
             }
         }
     }
@@ -307,7 +307,7 @@ class CaRotationTest {
             retire();
             awaitRotated(List.of(survivor), 2);
             assertEquals(2, peer.acceptNetmap(peer.awaitNetmap()).epoch());
-            assertEquals(1, peer.store().trustBundle().entries().size());
+            assertEquals(1, peer.store().identityStore().trustBundle().entries().size());
         }
     }
 
@@ -345,7 +345,7 @@ class CaRotationTest {
             awaitRotated(managers, 2);
             managers = restartAll(cluster, managers);
             peer.acceptNetmap(peer.awaitNetmap());
-            assertEquals(1, peer.store().trustBundle().entries().size());
+            assertEquals(1, peer.store().identityStore().trustBundle().entries().size());
             TestPeer lastPeer =
                     TestPeer.join(root.resolve("p2"), TestCluster.issueToken(managers.get(1), Role.PEER, 1));
             assertEquals(

@@ -4,8 +4,8 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.cli.FabricMain;
+import io.wgfabric.core.storage.NodeFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -97,7 +97,7 @@ class CliDelegationTest {
     }
 
     private static Path socket() {
-        return manager.dataDirectory().resolve(NodeStore.COMMAND_SOCKET);
+        return NodeFile.COMMAND_SOCKET.in(manager.dataDirectory());
     }
 
     @Test

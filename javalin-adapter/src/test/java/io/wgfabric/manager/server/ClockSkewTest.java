@@ -4,7 +4,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
@@ -24,6 +23,7 @@ import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.PassphraseProvider;
@@ -200,12 +200,12 @@ class ClockSkewTest {
     void doesNotRenewValidCertificateWithoutClockMajority() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer manager = cluster.init("m1", environment(InstantSource.system()));
-            NodeStore store = new NodeStore(DataDirectory.nodeDirectory(root.resolve("m1")));
+            IdentityStore store = new IdentityStore(DataDirectory.nodeDirectory(root.resolve("m1")));
             byte[] sealingKey = SealingKeyFile.open(root.resolve("m1").resolve("sealing.key"), PassphraseProvider.NONE)
                     .sealingKey();
             ClusterKeyring keyring =
                     ClusterKeyring.open(manager.fabric().view(), new Sealer(sealingKey), Duration.ofDays(3));
-            Instant notBefore = notBefore(store.directory());
+            Instant notBefore = notBefore(store.directory().path());
             OffsetClock localClock = new OffsetClock();
             SortedSet<String> voters = new TreeSet<>(List.of("m1", "m2", "m3"));
             ClusterClock clock = new ClusterClock(
@@ -220,18 +220,18 @@ class ClockSkewTest {
             renewer.renewIfNeeded(manager.fabric().view(), keyring);
             clock.receive("m2", RecordCodec.write(new ClusterClock.ClockMessage(Instant.now(), null)));
             renewer.renewIfNeeded(manager.fabric().view(), keyring);
-            assertEquals(notBefore, notBefore(store.directory()));
+            assertEquals(notBefore, notBefore(store.directory().path()));
 
             localClock.offset = Duration.ofDays(4);
             renewer.renewIfNeeded(manager.fabric().view(), keyring);
             assertTrue(
-                    notBefore(store.directory()).isAfter(Instant.now()),
+                    notBefore(store.directory().path()).isAfter(Instant.now()),
                     "an expired certificate should be renewed even with an unconfirmed clock");
         }
     }
 
     private static Instant notBefore(Path nodeDirectory) throws IOException {
-        X509Certificate certificate = new NodeStore(nodeDirectory).certificate();
+        X509Certificate certificate = new IdentityStore(nodeDirectory).certificate();
         return certificate.getNotBefore().toInstant();
     }
 

@@ -79,12 +79,12 @@ final class CompromisedManagerProxy implements AutoCloseable {
 
     private static SSLContext tls(NodeStore node) throws IOException {
         ClusterTrustManager trust = new ClusterTrustManager(
-                node::trustedCas,
+                node.identityStore()::trustedCas,
                 node.identity().cluster(),
                 identity -> identity.role() == Role.MGMT,
                 InstantSource.system());
         return TlsContexts.context(
-                new ReloadableKeyManager(node.tlsKey(), node.certificate(), node.trustBundle()), trust);
+                new ReloadableKeyManager(node.identityStore().tlsKey(), node.identityStore().certificate(), node.identityStore().trustBundle()), trust);
     }
 
     /** Forwards later requests with this node's certificate instead of the manager's. */

@@ -37,7 +37,7 @@ class ConstantTimeComparisonTest {
             "Backup.java", "file magic number",
             "Bytes.java", "never holds a plaintext secret",
             "ClusterTrustManager.java", "certificates are public",
-            "NodeStore.java", "certificates are public",
+            "IdentityStore.java", "certificates are public",
             "PublicKey.java", "public keys",
             "JsonSchemaGenerator.java", "method parameters",
             "SecretBuffer.java", "terminator bytes of a response",

@@ -12,7 +12,6 @@ import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
-import io.wgfabric.agent.system.AtomicFiles;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
@@ -22,6 +21,8 @@ import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.storage.AtomicFiles;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.OperatorFile;
@@ -52,7 +53,7 @@ class CredentialLifecycleTest {
 
     private static X509Certificate certificate(Path directory) {
         try {
-            return new NodeStore(directory).certificate();
+            return new IdentityStore(directory).certificate();
         } catch (IOException e) {
             throw new AssertionError(e);
         }

@@ -320,7 +320,7 @@ class FabricServerTest {
         Files.writeString(node.resolve("joining.json"), "{}");
 
         try (DataDirectory directory = DataDirectory.create(cluster.dataDirectory("m1"))) {
-            assertFalse(directory.nodeStore().hasJoined());
+            assertFalse(directory.identityStore().hasJoined());
         }
         assertTrue(Files.exists(node.resolve("joining.json")));
     }

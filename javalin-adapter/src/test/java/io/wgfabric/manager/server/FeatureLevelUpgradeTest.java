@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.common.Role;
@@ -19,6 +18,7 @@ import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.model.CommandEnvelope;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.jgroups.raft.PersistentState;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
@@ -146,8 +146,8 @@ class FeatureLevelUpgradeTest {
         ManagerServices services = Objects.requireNonNull(self.services());
         assertEquals(FeatureLevels.LATEST, services.maxFeatureLevel());
         server.close();
-        NodeStore.Identity identity =
-                new NodeStore(DataDirectory.nodeDirectory(cluster.dataDirectory("m1"))).identity();
+        IdentityStore.Identity identity =
+                new IdentityStore(DataDirectory.nodeDirectory(cluster.dataDirectory("m1"))).identity();
         appendUnknownCommand(cluster.dataDirectory("m1").resolve("raft"), identity.cluster() + "/" + identity.node());
 
         StringWriter err = new StringWriter();

@@ -292,7 +292,7 @@ class NetmapTamperingTest {
         String delta = proxy.upstreamLines().get(0);
         assertTrue(delta.startsWith("{\"signature\""), delta);
         assertAgentResists("replayed", replacing(line -> delta), true);
-        String oldNetmap = node.netmap().orElseThrow().base();
+        String oldNetmap = node.netmapFile().read().orElseThrow().base();
         assertAgentResists("old", replacing(line -> "{\"netmap\":\"" + oldNetmap + "\"}"), true);
     }
 

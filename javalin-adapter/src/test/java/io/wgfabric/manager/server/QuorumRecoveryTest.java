@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.FabricView;
@@ -19,6 +18,7 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.PassphraseProvider;
 import io.wgfabric.manager.storage.SealingKeyFile;
@@ -373,7 +373,7 @@ class QuorumRecoveryTest {
 
         try (DataDirectory directory = DataDirectory.open(cluster.dataDirectory("m2"))) {
             assertEquals(new DataDirectory.EpochState(2, true, null), directory.epoch());
-            NodeStore node = directory.nodeStore();
+            IdentityStore node = directory.identityStore();
             assertTrue(node.hasJoined());
             assertNull(directory.epoch().recovering());
         }

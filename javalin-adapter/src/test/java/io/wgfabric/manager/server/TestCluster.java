@@ -1,11 +1,11 @@
 package io.wgfabric.manager.server;
 
-import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
@@ -68,7 +68,7 @@ public final class TestCluster implements AutoCloseable {
         }
 
         @Override
-        public RunningAgent start(NodeStore node, ServerSettings settings) throws IOException {
+        public RunningAgent start(IdentityStore node, ServerSettings settings) throws IOException {
             throw new IOException("test managers do not support tunnels");
         }
     }

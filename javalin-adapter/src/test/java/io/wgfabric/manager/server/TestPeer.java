@@ -16,6 +16,7 @@ import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,11 +37,11 @@ final class TestPeer {
 
     private TestPeer(NodeStore store) throws IOException {
         this.store = store;
-        NodeStore.Identity identity = store.identity();
+        IdentityStore.Identity identity = store.identity();
         guard = new VerifiedNetmapStore(
                 store,
                 identity.node(),
-                new NetmapVerifier(identity.cluster(), store::trustedCas, InstantSource.system()));
+                new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, InstantSource.system()));
     }
 
     /**

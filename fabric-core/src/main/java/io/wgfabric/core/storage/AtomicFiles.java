@@ -1,4 +1,4 @@
-package io.wgfabric.agent.system;
+package io.wgfabric.core.storage;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,0 +1,139 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.netmap.VerifiedNetmap;
+import io.wgfabric.core.storage.NodeDirectory;
+import io.wgfabric.core.storage.NodeFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The node's stored netmap. The file has the full netmap on its first line and one delta on each further line. An
+ * unterminated last line is the result of a crash and is ignored. Thread-safe.
+ */
+public final class NetmapFile {
+    /** The lower bound on the full netmap size that {@link #deltaRatio} divides by. */
+    private static final long MIN_BASE_BYTES = 16 << 10;
+
+    private final NodeDirectory directory;
+    private Map<SignedNetmap, VerifiedNetmap> verifiedAtJoin = Map.of();
+
+    /** The length in bytes of the full netmap in the file and, below, of the file's valid prefix. 0 if unknown. */
+    private long baseLength;
+
+    private long validLength;
+
+    NetmapFile(NodeDirectory directory) {
+        this.directory = directory;
+    }
+
+    /** Returns the latest verified netmap, or empty if there is none. */
+    public Optional<SignedNetmap> read() throws IOException {
+        String text;
+        try {
+            text = new String(directory.readBytes(NodeFile.NETMAP), StandardCharsets.UTF_8);
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        }
+        int end = text.indexOf('\n');
+        if (end < 0) {
+            return Optional.of(SignedNetmap.of(text));
+        }
+        String completeLines = text.substring(end + 1, text.lastIndexOf('\n') + 1);
+        return Optional.of(
+                new SignedNetmap(text.substring(0, end), completeLines.lines().toList()));
+    }
+
+    /** Returns when the latest netmap was stored, or empty if there is none. */
+    Optional<Instant> modifiedAt() throws IOException {
+        try {
+            return Optional.of(
+                    Files.getLastModifiedTime(directory.resolve(NodeFile.NETMAP)).toInstant());
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Stores a netmap, and its version in a separate file. The version still applies if the netmap cannot be verified
+     * later, for example because the clock is wrong.
+     */
+    synchronized void save(SignedNetmap netmap, StateVersion version) throws IOException {
+        write(netmap);
+        directory.write(NodeFile.LATEST_VERSION, version);
+    }
+
+    /** Stores a netmap without recording its version. */
+    synchronized void write(SignedNetmap netmap) throws IOException {
+        directory.writeBytes(NodeFile.NETMAP, serialize(netmap));
+        markValidPrefix(netmap);
+    }
+
+    /** Records the length of the netmap file's valid prefix. The next delta overwrites anything after it. */
+    synchronized void markValidPrefix(SignedNetmap netmap) {
+        baseLength = netmap.base().length() + 1L;
+        validLength = serialize(netmap).length;
+    }
+
+    private static byte[] serialize(SignedNetmap netmap) {
+        StringBuilder text = new StringBuilder(netmap.base()).append('\n');
+        netmap.deltas().forEach(delta -> text.append(delta).append('\n'));
+        return text.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Appends a delta after the valid prefix of the netmap file and syncs it to disk. */
+    synchronized void appendDelta(String line) throws IOException {
+        if (validLength == 0) {
+            throw new IOException("no stored netmap to append the delta to");
+        }
+        // Rewrite the preceding newline, because files from older versions do not end with one.
+        ByteBuffer bytes = ByteBuffer.wrap(("\n" + line + "\n").getBytes(StandardCharsets.UTF_8));
+        long position = validLength - 1;
+        try (FileChannel file = FileChannel.open(directory.resolve(NodeFile.NETMAP), StandardOpenOption.WRITE)) {
+            file.truncate(validLength);
+            file.position(position);
+            while (bytes.hasRemaining()) {
+                file.write(bytes);
+            }
+            file.force(true);
+        } catch (IOException e) {
+            throw new IOException("cannot write " + directory.resolve(NodeFile.NETMAP) + ": " + e.getMessage(), e);
+        }
+        validLength = position + bytes.limit();
+    }
+
+    /** Caches the netmap verified during the join for the agent that starts next in this process. */
+    synchronized void cacheVerified(SignedNetmap signed, VerifiedNetmap verified) {
+        verifiedAtJoin = Map.of(signed, verified);
+    }
+
+    /** Clears the cached netmap and returns it if it matches the stored one. */
+    synchronized Optional<VerifiedNetmap> pollVerified(SignedNetmap stored) {
+        Optional<VerifiedNetmap> verified = Optional.ofNullable(verifiedAtJoin.get(stored));
+        verifiedAtJoin = Map.of();
+        return verified;
+    }
+
+    /** Returns the total size of the deltas as a multiple of the full netmap's size. */
+    synchronized double deltaRatio() {
+        return baseLength == 0 ? 0 : (double) (validLength - baseLength) / Math.max(baseLength, MIN_BASE_BYTES);
+    }
+
+    /** Returns the latest netmap version that this node has ever accepted. */
+    StateVersion latestVersion() throws IOException {
+        StateVersion saved = directory.exists(NodeFile.LATEST_VERSION)
+                ? directory.read(NodeFile.LATEST_VERSION, StateVersion.class)
+                : StateVersion.NONE;
+        StateVersion claimed = read().map(SignedNetmap::unverifiedVersion).orElse(StateVersion.NONE);
+        return saved.isBefore(claimed) ? claimed : saved;
+    }
+}

@@ -1,0 +1,97 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.wireguard.PresharedKey;
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.core.storage.NodeDirectory;
+import io.wgfabric.core.storage.NodeFile;
+import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Stores the node's WireGuard private keys and the PSKs of its pairs. Each file must have only one writer. */
+final class WireGuardKeyStore {
+    /** The contents of the node's key file: its WireGuard private keys in Base64. */
+    private record StoredKeys(
+            String main,
+            String spare,
+            @Nullable String nextMain,
+            @Nullable String nextSpare) {
+        @Override
+        public String toString() {
+            return "StoredKeys";
+        }
+    }
+
+    /** @param key the PSK in Base64 */
+    private record StoredPresharedKey(PeerPair pair, String key) {
+        @Override
+        public String toString() {
+            return "StoredPairKey[" + pair + "]";
+        }
+    }
+
+    private final NodeDirectory directory;
+
+    WireGuardKeyStore(NodeDirectory directory) {
+        this.directory = directory;
+    }
+
+    WireGuardKeys keys() throws IOException {
+        StoredKeys stored = directory.read(NodeFile.WIREGUARD_KEYS, StoredKeys.class);
+        try {
+            return new WireGuardKeys(
+                    decode(stored.main()),
+                    decode(stored.spare()),
+                    stored.nextMain() == null ? null : decode(stored.nextMain()),
+                    stored.nextSpare() == null ? null : decode(stored.nextSpare()));
+        } catch (IllegalArgumentException e) {
+            throw directory.corruptFile(NodeFile.WIREGUARD_KEYS, e);
+        }
+    }
+
+    void saveKeys(WireGuardKeys keys) throws IOException {
+        directory.write(
+                NodeFile.WIREGUARD_KEYS,
+                new StoredKeys(
+                        encode(keys.main()),
+                        encode(keys.spare()),
+                        keys.nextMain() == null ? null : encode(keys.nextMain()),
+                        keys.nextSpare() == null ? null : encode(keys.nextSpare())));
+    }
+
+    /** Returns the stored PSKs. */
+    Map<PeerPair, PresharedKey> presharedKeys() throws IOException {
+        if (!directory.exists(NodeFile.PRESHARED_KEYS)) {
+            return Map.of();
+        }
+        Map<PeerPair, PresharedKey> keys = new HashMap<>();
+        try {
+            for (StoredPresharedKey stored : directory.read(NodeFile.PRESHARED_KEYS, StoredPresharedKey[].class)) {
+                keys.put(stored.pair(), PresharedKey.of(Base64.getDecoder().decode(stored.key())));
+            }
+        } catch (IllegalArgumentException e) {
+            throw directory.corruptFile(NodeFile.PRESHARED_KEYS, e);
+        }
+        return Map.copyOf(keys);
+    }
+
+    void savePresharedKeys(Map<PeerPair, PresharedKey> keys) throws IOException {
+        StoredPresharedKey[] stored = keys.entrySet().stream()
+                .map(entry -> new StoredPresharedKey(
+                        entry.getKey(),
+                        Base64.getEncoder().encodeToString(entry.getValue().secretBytes())))
+                .toArray(StoredPresharedKey[]::new);
+        directory.write(NodeFile.PRESHARED_KEYS, stored);
+    }
+
+    private static String encode(PrivateKey key) {
+        return Base64.getEncoder().encodeToString(key.secretBytes());
+    }
+
+    private static PrivateKey decode(String text) {
+        return PrivateKey.of(Base64.getDecoder().decode(text));
+    }
+}

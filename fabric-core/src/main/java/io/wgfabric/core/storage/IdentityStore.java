@@ -1,0 +1,166 @@
+package io.wgfabric.core.storage;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.core.crypto.CaCertificate;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.TrustBundle;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores a node's identity, TLS key, certificate and trust bundle. Read methods may be called concurrently with any
+ * other method. Trust bundle updates are serialized per instance, so a manager and its agent must share one.
+ */
+public final class IdentityStore {
+    /**
+     * The node's identity and the settings with which it joined.
+     *
+     * @param interfaceName the main WireGuard interface, or null for a manager that is not part of the mesh
+     * @param managers {@code HOST:PORT} of the managers at join time; the netmap has the current ones
+     * @param advertise the configured address at which other nodes reach this node, or null to detect it
+     */
+    public record Identity(
+            ClusterId cluster,
+            NodeId node,
+            NodeName name,
+            Role role,
+            List<String> managers,
+            @Nullable String interfaceName,
+            int mainPort,
+            int sparePort,
+            @Nullable String advertise) {}
+
+    private final NodeDirectory directory;
+    private final CachedFile<X509Certificate> certificate =
+            new CachedFile<>(NodeFile.TLS_CERTIFICATE, bytes -> Certificates.decode(Bytes.of(bytes)));
+    private final CachedFile<TrustBundle> trustBundle = new CachedFile<>(NodeFile.TRUST_BUNDLE, this::parseTrustBundle);
+
+    public IdentityStore(Path directory) {
+        this.directory = new NodeDirectory(directory);
+    }
+
+    public NodeDirectory directory() {
+        return directory;
+    }
+
+    public boolean hasJoined() {
+        return directory.exists(NodeFile.IDENTITY);
+    }
+
+    /**
+     * Returns the node's identity.
+     *
+     * @throws IOException if the node has not joined or its files cannot be read
+     */
+    public Identity identity() throws IOException {
+        if (!hasJoined()) {
+            Path path = directory.path();
+            boolean manager = Files.exists(path.resolve("settings.json"));
+            throw new IOException(
+                    manager
+                            ? path + " is a manager's data directory; its node directory is "
+                                    + path.resolve("node") + ", which you can manage with 'fabric node'"
+                            : "no joined node found in " + path
+                                    + "; join a cluster first, or specify the data directory with --data");
+        }
+        return directory.read(NodeFile.IDENTITY, Identity.class);
+    }
+
+    /** Stores the identity, which marks the node as joined. */
+    public void saveIdentity(Identity identity) throws IOException {
+        directory.write(NodeFile.IDENTITY, identity);
+    }
+
+    public void saveTlsKey(PrivateKey key) throws IOException {
+        directory.writeBytes(NodeFile.TLS_KEY, key.getEncoded());
+    }
+
+    public PrivateKey tlsKey() throws IOException {
+        return KeyPairs.decodePrivate("EC", directory.readBytes(NodeFile.TLS_KEY));
+    }
+
+    public X509Certificate certificate() throws IOException {
+        return certificate.get();
+    }
+
+    /** Returns the CA certificates that the node trusts. */
+    public TrustBundle trustBundle() throws IOException {
+        return trustBundle.get();
+    }
+
+    private TrustBundle parseTrustBundle(byte[] bytes) throws IOException {
+        try {
+            return TrustBundle.of(List.of(directory.decode(NodeFile.TRUST_BUNDLE, bytes, CaCertificate[].class)));
+        } catch (CryptoException e) {
+            throw directory.corruptFile(NodeFile.TRUST_BUNDLE, e);
+        }
+    }
+
+    /** Returns the trust bundle without a checked exception, for use during a TLS handshake. */
+    public TrustBundle trustedCas() {
+        try {
+            return trustBundle();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e.getMessage(), e);
+        }
+    }
+
+    /** Replaces the trust bundle. */
+    public synchronized void saveTrustBundle(TrustBundle trustBundle) throws IOException {
+        directory.write(NodeFile.TRUST_BUNDLE, trustBundle.entries().toArray(CaCertificate[]::new));
+    }
+
+    /** Replaces the trust bundle if the given one is from a later CA rotation step than the stored one. */
+    public synchronized void saveTrustBundleIfNewer(TrustBundle candidate) throws IOException {
+        if (candidate.isNewerThan(trustBundle())) {
+            saveTrustBundle(candidate);
+        }
+    }
+
+    /** Stores a DER-encoded certificate for the TLS key. */
+    public void saveCertificate(Bytes certificate) throws IOException {
+        directory.writeBytes(NodeFile.TLS_CERTIFICATE, certificate.toArray());
+    }
+
+    private interface FileParser<T> {
+        T parse(byte[] bytes) throws IOException;
+    }
+
+    /** A frequently read file that is parsed again only when its contents change. */
+    private final class CachedFile<T> {
+        private final NodeFile file;
+        private final FileParser<T> parser;
+        private volatile @Nullable ParsedFile<T> last;
+
+        CachedFile(NodeFile file, FileParser<T> parser) {
+            this.file = file;
+            this.parser = parser;
+        }
+
+        T get() throws IOException {
+            byte[] bytes = directory.readBytes(file);
+            ParsedFile<T> cached = last;
+            if (cached == null || !Arrays.equals(cached.bytes(), bytes)) {
+                cached = new ParsedFile<>(bytes, parser.parse(bytes));
+                last = cached;
+            }
+            return cached.value();
+        }
+    }
+
+    @SuppressWarnings("ArrayRecordComponent")
+    private record ParsedFile<T>(byte[] bytes, T value) {}
+}

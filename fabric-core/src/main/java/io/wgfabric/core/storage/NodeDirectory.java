@@ -1,0 +1,109 @@
+package io.wgfabric.core.storage;
+
+import io.wgfabric.core.codec.RecordCodec;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+
+/** The directory that holds a node's files. Only its owner can read it, and each write is atomic. */
+public record NodeDirectory(Path path) {
+    private static final Logger LOGGER = System.getLogger(NodeDirectory.class.getName());
+
+    /** Creates the directory unless it exists. */
+    public void create() throws IOException {
+        AtomicFiles.createDirectory(path);
+    }
+
+    public Path resolve(NodeFile file) {
+        return file.in(path);
+    }
+
+    public boolean exists(NodeFile file) {
+        return Files.exists(resolve(file));
+    }
+
+    /** Returns the files whose contents are enough to impersonate this node. Some of them may not exist. */
+    public List<Path> secretFiles() {
+        return Stream.of(NodeFile.WIREGUARD_KEYS, NodeFile.PRESHARED_KEYS, NodeFile.TLS_KEY)
+                .map(this::resolve)
+                .toList();
+    }
+
+    public byte[] readBytes(NodeFile file) throws IOException {
+        return Files.readAllBytes(resolve(file));
+    }
+
+    public <T> T read(NodeFile file, Class<T> type) throws IOException {
+        return decode(file, readBytes(file), type);
+    }
+
+    public <T> Optional<T> readIfExists(NodeFile file, Class<T> type) throws IOException {
+        try {
+            return Optional.of(read(file, type));
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        }
+    }
+
+    <T> T decode(NodeFile file, byte[] bytes, Class<T> type) throws IOException {
+        try {
+            return RecordCodec.read(bytes, type);
+        } catch (JacksonException e) {
+            throw corruptFile(file, e);
+        }
+    }
+
+    public void writeBytes(NodeFile file, byte[] bytes) throws IOException {
+        AtomicFiles.write(resolve(file), bytes);
+    }
+
+    public void write(NodeFile file, Object value) throws IOException {
+        writeBytes(file, RecordCodec.write(value));
+    }
+
+    public void delete(NodeFile file) throws IOException {
+        Files.deleteIfExists(resolve(file));
+    }
+
+    /** Deletes all of the node's files and keeps the directory. */
+    public void clear() throws IOException {
+        for (NodeFile file : NodeFile.values()) {
+            delete(file);
+        }
+    }
+
+    /**
+     * Deletes all of the node's files after it was rejected or has left. Keeps unrelated files, and the directory
+     * itself if it cannot be deleted, such as a mount point.
+     */
+    public void erase() throws IOException {
+        clear();
+        try (var remaining = Files.list(path)) {
+            if (remaining.findAny().isPresent()) {
+                return;
+            }
+        } catch (NoSuchFileException e) {
+            return;
+        }
+        try {
+            Files.delete(path);
+        } catch (FileSystemException e) {
+            LOGGER.log(Level.DEBUG, "Cannot delete the empty data directory: {0}", e.getMessage());
+        }
+    }
+
+    /** Returns the exception that reports a file with invalid contents. */
+    public IOException corruptFile(NodeFile file, Exception cause) {
+        return new IOException(
+                resolve(file) + " is corrupt; restore it from a backup, or delete the data directory and join again",
+                cause);
+    }
+}
