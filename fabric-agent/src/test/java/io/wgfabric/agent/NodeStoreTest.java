@@ -101,6 +101,15 @@ class NodeStoreTest {
     }
 
     @Test
+    void secretFilesIncludeEveryPrivateKey() {
+        assertEquals(
+                Stream.of("wireguard.json", "preshared.json", "gateway.json", "tls.key")
+                        .map(store().directory()::resolve)
+                        .toList(),
+                store().files().secretFiles());
+    }
+
+    @Test
     void interruptedJoinReusesRequestId() throws IOException {
         RequestId first = store().beginJoin("hash");
         assertEquals(first, store().beginJoin("hash"));

@@ -30,9 +30,9 @@ public record NodeDirectory(Path path) {
         return Files.exists(resolve(file));
     }
 
-    /** Returns the files whose contents are enough to impersonate this node. Some of them may not exist. */
+    /** Returns the files that contain private or pre-shared keys. Some of them may not exist. */
     public List<Path> secretFiles() {
-        return Stream.of(NodeFile.WIREGUARD_KEYS, NodeFile.PRESHARED_KEYS, NodeFile.TLS_KEY)
+        return Stream.of(NodeFile.WIREGUARD_KEYS, NodeFile.PRESHARED_KEYS, NodeFile.GATEWAY_KEYS, NodeFile.TLS_KEY)
                 .map(this::resolve)
                 .toList();
     }
