@@ -175,7 +175,7 @@ public final class NodeAdmission {
             return fabric.submit(
                             Actor.system("admission"),
                             request,
-                            new RemoveNode(predecessor.id(), "ephemeral, and its successor joins"))
+                            new RemoveNode(predecessor.id(), "ephemeral node replaced by a new node"))
                     .thenApply(outcome -> null);
         }
         if (!clock.instant().isBefore(deadline)) {

@@ -75,7 +75,7 @@ class KeyCommandTest {
             ExecutionResult concurrentRotation = run("rotate", "config");
             assertEquals(1, concurrentRotation.exit());
             assertTrue(
-                    concurrentRotation.err().contains("the authority certifies the key for configurations"),
+                    concurrentRotation.err().contains("CA and the netmap signing key cannot be rotated"),
                     concurrentRotation.err());
             // The manager switches to the new CA automatically; the peer does not, because it has no agent.
             await().atMost(TIMEOUT).until(() -> row("authority").matches("authority +old-kept +2 +1 +2 .* 1"));

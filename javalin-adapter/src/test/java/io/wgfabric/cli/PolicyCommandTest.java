@@ -139,12 +139,12 @@ class PolicyCommandTest {
             assertTrue(run(1, "dns", "add", "db-1", "A", "10.1.2.3").contains("belongs to node"));
             assertTrue(run(2, "dns", "add", "www", "A", "web-1").contains("of type CNAME"));
             run(0, "dns", "add", "www", "CNAME", "web-1");
-            assertTrue(run(1, "node", "rename", "db-1", "www").contains("is a record"));
+            assertTrue(run(1, "node", "rename", "db-1", "www").contains("is used by a DNS record"));
             assertEquals("corp.example\n", run(0, "dns", "domain", "corp.example"));
             String names = run(0, "dns", "list");
             assertTrue(names.contains("www.corp.example") && names.contains("web-1.corp.example"), names);
             run(0, "dns", "remove", "db");
-            assertTrue(run(1, "dns", "remove", "db").contains("no record is named db"));
+            assertTrue(run(1, "dns", "remove", "db").contains("DNS record db not found"));
         }
     }
 }

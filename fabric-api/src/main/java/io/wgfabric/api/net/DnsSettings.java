@@ -1,5 +1,6 @@
 package io.wgfabric.api.net;
 
+import io.wgfabric.api.common.Message;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -15,6 +16,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record DnsSettings(
         String domain, List<DnsRecord> records, @Nullable List<Upstream> upstreams) {
+    /** The error for an invalid domain. It is hashed into the replicated state, like any rejection message. */
+    public static final Message INVALID_DOMAIN =
+            Message.of("invalid domain: expected a name such as fabric.internal, of at most 128 characters");
+
     private static final Pattern DOMAIN_PATTERN =
             Pattern.compile("(?=.{1,128}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*");
 
@@ -52,7 +57,7 @@ public record DnsSettings(
 
     private static void requireDomain(String text) {
         if (!DOMAIN_PATTERN.matcher(text).matches()) {
-            throw new IllegalArgumentException("a domain is written as fabric.internal, in at most 128 characters");
+            throw new IllegalArgumentException(INVALID_DOMAIN.toString());
         }
     }
 

@@ -1,6 +1,7 @@
 package io.wgfabric.api.policy;
 
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.net.PortRange;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -66,36 +67,44 @@ public record AccessPolicy(
      * <p>The state machine hashes these messages into the replicated state, so changing them requires a new feature
      * level.
      */
-    public Optional<String> validationError() {
+    public Optional<Message> validationError() {
         if (rules.size() > Limits.MAX_POLICY_RULES || tests().size() > Limits.MAX_POLICY_TESTS) {
-            return Optional.of("a policy has at most " + Limits.MAX_POLICY_RULES + " rules and "
-                    + Limits.MAX_POLICY_TESTS + " tests; say more with each, by groups and tags");
+            return Optional.of(Message.of(
+                    "a policy can have at most %s rules and %s tests; use groups and tags to combine them",
+                    Limits.MAX_POLICY_RULES,
+                    Limits.MAX_POLICY_TESTS));
         }
         SortedMap<String, List<Selector>> definedGroups = groups == null ? Collections.emptySortedMap() : groups;
         for (String name : definedGroups.keySet()) {
             if (!isValidGroupName(name)) {
-                return Optional.of(
-                        "'" + name + "' is no name of a group; use a-z 0-9 _ and -, and begin with a letter");
+                return Optional.of(Message.of(
+                        "invalid group name '%s': use a-z, 0-9, _ and -, and start with a letter", name));
             }
             if (definedGroups.get(name).stream().anyMatch(member -> member.kind() == Selector.Kind.GROUP)) {
-                return Optional.of("group " + name + " has a group in it; name its members instead");
+                return Optional.of(Message.of(
+                        "group %s contains another group; list that group's members instead", name));
             }
         }
-        Optional<String> undefinedGroupError = selectors()
+        Optional<Message> undefinedGroupError = selectors()
                 .filter(selector ->
                         selector.kind() == Selector.Kind.GROUP && !definedGroups.containsKey(selector.value()))
-                .map(selector -> "there is no group " + selector + " in this policy; a node is written as node:"
-                        + selector + ", a tag as tag:" + selector)
+                .map(selector -> Message.of(
+                        "group %s is not defined in this policy; write node:%s for a node, or tag:%s for a tag",
+                        selector,
+                        selector,
+                        selector))
                 .findFirst();
         if (undefinedGroupError.isPresent()) {
             return undefinedGroupError;
         }
         for (AccessRule rule : rules) {
             if (rule.from().isEmpty() || rule.to().isEmpty()) {
-                return Optional.of("a rule says from whom and to whom; * is every node");
+                return Optional.of(Message.of("a rule must have a source and a destination; use * for all nodes"));
             }
             if (rule.from().contains(Selector.INTERNET)) {
-                return Optional.of("nothing comes into the fabric from the internet, so no rule opens it from there");
+                return Optional.of(Message.of(
+                        "'internet' cannot be the source of a rule, because the fabric accepts no connections from"
+                                + " the internet"));
             }
         }
         long selectorCount = rules.stream()
@@ -108,9 +117,11 @@ public record AccessPolicy(
                 .sum();
         return selectorCount <= Limits.MAX_POLICY_SELECTORS
                 ? Optional.empty()
-                : Optional.of(
-                        "with its groups put in, this policy names " + selectorCount + " nodes, tags and networks; "
-                                + Limits.MAX_POLICY_SELECTORS + " is the limit: use tags for large groups");
+                : Optional.of(Message.of(
+                        "after expanding groups, this policy lists %s nodes, tags and subnets, but the limit is %s;"
+                                + " use tags for large groups",
+                        selectorCount,
+                        Limits.MAX_POLICY_SELECTORS));
     }
 
     /** Returns all selectors that appear in the rules, tests and groups. */

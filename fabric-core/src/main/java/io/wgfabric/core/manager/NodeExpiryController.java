@@ -92,7 +92,7 @@ final class NodeExpiryController {
         if (Duration.between(silentSince, now).compareTo(grace) >= 0) {
             var unused = submitter.submit(
                     "ephemeral:" + node.id(),
-                    new RemoveNode(node.id(), "ephemeral, and away for " + grace.toSeconds() + " s"));
+                    new RemoveNode(node.id(), "ephemeral node offline for " + grace.toSeconds() + " s"));
         }
     }
 }

@@ -5,6 +5,7 @@ import io.wgfabric.api.Command.SetPolicy;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.PolicyVersion;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ final class AccessPolicyHandler {
                     "cluster is not bootstrapped; the permission check should have rejected this command");
         }
         AccessPolicy policy = command.policy();
-        Optional<String> error = policy == null ? Optional.empty() : policy.validationError();
+        Optional<Message> error = policy == null ? Optional.empty() : policy.validationError();
         if (error.isPresent()) {
             return HandlerResult.rejected(SUBJECT, Reason.INVALID, error.get());
         }
@@ -38,7 +39,8 @@ final class AccessPolicyHandler {
         tx.events.add(new Event.PolicySet(number));
         return HandlerResult.accepted(
                 SUBJECT,
-                "version " + number + ", "
-                        + (policy == null ? "none: all is open" : policy.rules().size() + " rules"));
+                "version %s, %s",
+                number,
+                policy == null ? Message.of("no policy: all traffic is allowed") : policy.rules().size() + " rules");
     }
 }

@@ -7,6 +7,7 @@ import io.wgfabric.api.Command.ReserveAddress;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
@@ -54,9 +55,10 @@ final class AddressHandler {
             return HandlerResult.rejected(
                     command.pool(),
                     Reason.LIMIT_REACHED,
-                    "the cluster has " + Limits.MAX_POOLS + " address pools, its limit");
+                    "the cluster has reached its limit of %s address pools",
+                    Limits.MAX_POOLS);
         }
-        String error = validatePools(pools);
+        Message error = validatePools(pools);
         if (error != null) {
             return HandlerResult.rejected(command.pool(), Reason.INVALID, error);
         }
@@ -65,39 +67,49 @@ final class AddressHandler {
             return HandlerResult.rejected(
                     command.pool(),
                     Reason.ADDRESS_TAKEN,
-                    command.pool() + " overlaps with " + overlappingRoute + ", which is routed through a node");
+                    "%s overlaps the approved subnet route %s",
+                    command.pool(),
+                    overlappingRoute);
         }
         tx.cluster = cluster.withPools(List.copyOf(pools));
         tx.addresses = tx.addresses.withPool(command.pool());
         tx.events.add(new Event.PoolAdded(command.pool()));
-        return HandlerResult.accepted(command.pool(), "the cluster has " + pools.size() + " pools");
+        return HandlerResult.accepted(command.pool(), "the cluster has %s pools", pools.size());
     }
 
     /** Returns an error message if the pools are invalid, otherwise null. */
-    static @Nullable String validatePools(List<Prefix> pools) {
+    static @Nullable Message validatePools(List<Prefix> pools) {
         if (pools.isEmpty() || pools.size() > Limits.MAX_POOLS) {
-            return "a cluster has 1 to " + Limits.MAX_POOLS + " address pools";
+            return Message.of("a cluster has 1 to %s address pools", Limits.MAX_POOLS);
         }
         for (int i = 0; i < pools.size(); i++) {
             Prefix pool = pools.get(i);
             if (pool.isV4()) {
                 if (PRIVATE_V4.stream().noneMatch(range -> range.length() <= pool.length() && range.overlaps(pool))) {
-                    return "pool " + pool + " is not private; choose one of 10.0.0.0/8, 172.16.0.0/12,"
-                            + " 192.168.0.0/16 or 100.64.0.0/10";
+                    return Message.of(
+                            "pool %s is not private; choose one of 10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16 or"
+                                    + " 100.64.0.0/10",
+                            pool);
                 }
                 if (pool.length() < MIN_PREFIX_LENGTH_V4 || pool.length() > MAX_PREFIX_LENGTH_V4) {
-                    return "pool " + pool + " must be between a /" + MIN_PREFIX_LENGTH_V4 + " and a /"
-                            + MAX_PREFIX_LENGTH_V4;
+                    return Message.of(
+                            "pool %s must be between a /%s and a /%s",
+                            pool,
+                            MIN_PREFIX_LENGTH_V4,
+                            MAX_PREFIX_LENGTH_V4);
                 }
             } else if (!UNIQUE_LOCAL_V6.contains(pool.address())
                     || pool.length() < MIN_PREFIX_LENGTH_V6
                     || pool.length() > MAX_PREFIX_LENGTH_V6) {
-                return "pool " + pool + " must be a unique local prefix of fd00::/8, between a /" + MIN_PREFIX_LENGTH_V6
-                        + " and a /" + MAX_PREFIX_LENGTH_V6;
+                return Message.of(
+                        "pool %s must be a unique local prefix of fd00::/8, between a /%s and a /%s",
+                        pool,
+                        MIN_PREFIX_LENGTH_V6,
+                        MAX_PREFIX_LENGTH_V6);
             }
             for (Prefix other : pools.subList(0, i)) {
                 if (pool.overlaps(other)) {
-                    return "pools " + other + " and " + pool + " overlap";
+                    return Message.of("pools %s and %s overlap", other, pool);
                 }
             }
         }
@@ -108,7 +120,7 @@ final class AddressHandler {
         Address address = command.address();
         NodeName name = command.name();
         AddressAllocator allocator = tx.addresses;
-        String error = allocator.checkAllocatable(address);
+        Message error = allocator.checkAllocatable(address);
         if (error != null) {
             return HandlerResult.rejected(address, Reason.INVALID, error);
         }
@@ -116,37 +128,43 @@ final class AddressHandler {
         if (owner != null && !owner.equals(name)) {
             return addressTaken(
                     address,
-                    "is reserved for node " + owner + "; drop that first with 'fabric ipam release " + address + "'");
+                    "address %s is reserved for node %s; release it first with 'fabric ipam release %s'",
+                    address,
+                    owner,
+                    address);
         }
         NodeId holder = allocator.leases().get(address);
         if (holder != null && !holder.equals(tx.ownerOf(name))) {
-            return addressTaken(address, "belongs to node " + nameOf(tx, holder) + "; choose another");
+            return addressTaken(address, "address %s belongs to node %s; choose another", address, nameOf(tx, holder));
         }
         TokenId token = allocator.holdingToken(address, tx.time);
         if (token != null) {
-            return addressTaken(address, "is kept for token " + token + "; revoke that first");
+            return addressTaken(address, "address %s is reserved for token %s; revoke the token first", address, token);
         }
         Address existing = allocator.reservedFor(name, address.isV4());
         if (existing != null && !existing.equals(address)) {
             return HandlerResult.rejected(
                     address,
                     Reason.ADDRESS_TAKEN,
-                    "address " + existing + " is reserved for node " + name
-                            + " already; drop that first with 'fabric ipam release " + existing + "'");
+                    "address %s is already reserved for node %s; release it first with 'fabric ipam release %s'",
+                    existing,
+                    name,
+                    existing);
         }
         if (owner == null && allocator.reserved().size() >= Limits.MAX_RESERVATIONS) {
             return HandlerResult.rejected(
                     address,
                     Reason.LIMIT_REACHED,
-                    "the cluster has " + Limits.MAX_RESERVATIONS + " reserved addresses, its limit");
+                    "the cluster has reached its limit of %s reserved addresses",
+                    Limits.MAX_RESERVATIONS);
         }
         tx.addresses = allocator.reserve(address, name, tx.time);
         tx.events.add(new Event.AddressReserved(address, name));
-        return HandlerResult.accepted(address, "for node " + name);
+        return HandlerResult.accepted(address, "for node %s", name);
     }
 
-    private static HandlerResult addressTaken(Address address, String detail) {
-        return HandlerResult.rejected(address, Reason.ADDRESS_TAKEN, "address " + address + " " + detail);
+    private static HandlerResult addressTaken(Address address, String template, Object... arguments) {
+        return HandlerResult.rejected(address, Reason.ADDRESS_TAKEN, template, arguments);
     }
 
     private static Object nameOf(StateTransaction tx, NodeId holder) {
@@ -157,36 +175,40 @@ final class AddressHandler {
     static HandlerResult release(StateTransaction tx, ReleaseAddress command) {
         Address address = command.address();
         AddressAllocator allocator = tx.addresses;
-        String error = allocator.checkAllocatable(address);
+        Message error = allocator.checkAllocatable(address);
         if (error != null) {
             return HandlerResult.rejected(address, Reason.INVALID, error);
         }
         NodeName owner = allocator.reserved().get(address);
         if (GatewaySettings.RESERVED_NAME.equals(owner) && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
-            return addressTaken(address, "is that of the gateways, and stands in the files of devices");
+            return addressTaken(
+                    address, "address %s belongs to the gateways and is used in device configuration files", address);
         }
         if (owner != null) {
             tx.addresses = allocator.unreserve(address);
             tx.events.add(new Event.AddressReleased(address));
-            return HandlerResult.accepted(address, "it was reserved for node " + owner);
+            return HandlerResult.accepted(address, "it was reserved for node %s", owner);
         }
         NodeId holder = allocator.leases().get(address);
         if (holder != null) {
-            return addressTaken(address, "belongs to node " + nameOf(tx, holder) + "; remove the node to free it");
+            return addressTaken(
+                    address, "address %s belongs to node %s; remove the node to free it", address, nameOf(tx, holder));
         }
         TokenId token = allocator.holdingToken(address, tx.time);
         if (token != null) {
-            return addressTaken(address, "is kept for token " + token + "; revoke the token to free it");
+            return addressTaken(
+                    address, "address %s is reserved for token %s; revoke the token to free it", address, token);
         }
         AddressAllocator.AddressHold coolDown = allocator.activeHold(address, tx.time);
         if (coolDown == null) {
             return HandlerResult.rejected(
                     address,
                     Reason.ADDRESS_UNKNOWN,
-                    "address " + address + " is neither reserved nor at rest; see 'fabric ipam list'");
+                    "address %s is neither reserved nor in cool-down; see 'fabric ipam list'",
+                    address);
         }
         tx.addresses = allocator.endCoolDown(address);
         tx.events.add(new Event.AddressReleased(address));
-        return HandlerResult.accepted(address, "it would have rested until " + coolDown.until());
+        return HandlerResult.accepted(address, "skipped the cool-down until %s", coolDown.until());
     }
 }

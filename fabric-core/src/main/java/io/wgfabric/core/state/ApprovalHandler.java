@@ -17,10 +17,12 @@ final class ApprovalHandler {
             return HandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
-                    "node " + node.name() + " does not wait for approval"
-                            + (node.isQuarantined() ? "; it is quarantined: fabric node release" : ""));
+                    node.isQuarantined()
+                            ? "node %s is quarantined, not pending approval; use 'fabric node release'"
+                            : "node %s is not pending approval",
+                    node.name());
         }
         tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, "approved", null, tx.actor));
-        return HandlerResult.accepted(node.id(), "name " + node.name());
+        return HandlerResult.accepted(node.id(), "name %s", node.name());
     }
 }

@@ -4,6 +4,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
@@ -23,9 +24,10 @@ final class ClusterLifecycleHandler {
             return HandlerResult.rejected(
                     command.cluster(),
                     Reason.ALREADY_BOOTSTRAPPED,
-                    "this log already holds cluster " + tx.cluster.id() + "; start it with 'fabric server run'");
+                    "cluster %s is already initialized; start it with 'fabric server run'",
+                    tx.cluster.id());
         }
-        String error = AddressHandler.validatePools(command.pools());
+        Message error = AddressHandler.validatePools(command.pools());
         if (error != null) {
             return HandlerResult.rejected(command.cluster(), Reason.INVALID, error);
         }
@@ -41,7 +43,7 @@ final class ClusterLifecycleHandler {
         tx.operators = tx.operators.plus(command.admin().id(), command.admin());
         tx.addresses = AddressAllocator.of(command.pools());
         tx.events.add(new Event.ClusterBootstrapped(command.cluster()));
-        return HandlerResult.accepted(command.cluster(), "pools " + command.pools());
+        return HandlerResult.accepted(command.cluster(), "pools %s", command.pools());
     }
 
     static HandlerResult recover(StateTransaction tx, RecoverCluster command) {
@@ -54,7 +56,9 @@ final class ClusterLifecycleHandler {
             return HandlerResult.rejected(
                     command.survivor(),
                     Reason.INVALID,
-                    "the cluster is in epoch " + cluster.epoch() + ", so the next is not " + command.epoch());
+                    "cannot advance the cluster from epoch %s to epoch %s",
+                    cluster.epoch(),
+                    command.epoch());
         }
         if (command.reason().length() > Limits.MAX_REASON_LENGTH) {
             return NodeHandler.reasonTooLong(command.survivor());
@@ -64,12 +68,13 @@ final class ClusterLifecycleHandler {
             return HandlerResult.rejected(
                     survivor.id(),
                     Reason.NODE_WRONG_STATE,
-                    "node " + survivor.name() + " is no active manager; recover on one that is");
+                    "node %s is not an active manager; run the recovery on an active manager",
+                    survivor.name());
         }
         List<String> removedManagers = new ArrayList<>();
         for (Node node : tx.nodes().values()) {
             if (node.isManager() && !node.id().equals(command.survivor())) {
-                tx.removeNode(node, "the cluster was recovered without it: " + command.reason());
+                tx.removeNode(node, tx.render(Message.of("removed by cluster recovery: %s", command.reason())));
                 removedManagers.add(node.name() + " (" + node.id() + ")");
             }
         }
@@ -79,8 +84,9 @@ final class ClusterLifecycleHandler {
         tx.events.add(new Event.ClusterRecovered(command.epoch()));
         return HandlerResult.accepted(
                 command.survivor(),
-                "epoch " + command.epoch() + ", dropped "
-                        + (removedManagers.isEmpty() ? "none" : String.join(", ", removedManagers)) + ": "
-                        + command.reason());
+                "epoch %s, removed managers %s: %s",
+                command.epoch(),
+                removedManagers.isEmpty() ? "none" : String.join(", ", removedManagers),
+                command.reason());
     }
 }

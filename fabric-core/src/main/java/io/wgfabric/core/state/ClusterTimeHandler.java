@@ -4,6 +4,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.Node;
@@ -34,7 +35,7 @@ final class ClusterTimeHandler {
             return HandlerResult.rejected(
                     SUBJECT,
                     Reason.INVALID,
-                    "this manager has not compared its clock with those of a majority yet; ask again in a moment");
+                    "this manager has not yet compared its clock with a majority of managers; retry shortly");
         }
         Instant before = tx.time;
         Instant now = envelope.time();
@@ -47,15 +48,17 @@ final class ClusterTimeHandler {
         tx.events.add(new Event.TimeSet(before, now, List.copyOf(releasedEarly)));
         return HandlerResult.accepted(
                 SUBJECT,
-                "from " + before + " to " + now
-                        + (releasedEarly.isEmpty() ? "" : "; quarantines that had ended too early: " + releasedEarly));
+                "from %s to %s%s",
+                before,
+                now,
+                releasedEarly.isEmpty()
+                        ? ""
+                        : Message.of("; nodes released from quarantine too early: %s", releasedEarly));
     }
 
     private static void clampNodeTimes(StateTransaction tx, Instant now, List<NodeId> releasedEarly) {
         for (Node node : tx.nodes().values()) {
-            if (node.isActive()
-                    && node.status().since().isAfter(now)
-                    && node.status().cause().equals(QuarantineHandler.EXPIRED_CAUSE)) {
+            if (node.isActive() && node.status().since().isAfter(now) && QuarantineHandler.hasExpiredCause(node)) {
                 releasedEarly.add(node.id());
             }
             // Replace nodes without emitting events, because one event per node would be stored with the outcome. No

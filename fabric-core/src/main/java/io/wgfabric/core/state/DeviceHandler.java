@@ -4,6 +4,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -42,13 +43,13 @@ public final class DeviceHandler {
     }
 
     static HandlerResult setGateways(StateTransaction tx, InternalCommand.SetGateways command) {
-        String error = validate(tx, command);
+        Message error = validate(tx, command);
         if (error != null) {
             return HandlerResult.rejected(SUBJECT, Reason.INVALID, error);
         }
         for (Prefix pool : command.pools()) {
             HandlerResult result = AddressHandler.addPool(tx, new Command.AddPool(pool));
-            if (result.rejection() != null) {
+            if (result.isRejected()) {
                 return result;
             }
         }
@@ -65,47 +66,53 @@ public final class DeviceHandler {
         }
         for (DeviceSpec device : command.devices()) {
             HandlerResult result = add(tx, new InternalCommand.AddDevice(null, device, command.sealing()));
-            if (result.rejection() != null) {
+            if (result.isRejected()) {
                 return result;
             }
         }
         return HandlerResult.accepted(
                 SUBJECT,
-                command.nodes() + " at " + command.shared().endpoint() + ", key "
-                        + command.shared().key()
-                        + (command.devices().isEmpty()
-                                ? ""
-                                : ", " + command.devices().size() + " devices imported"));
+                "%s at %s, key %s%s",
+                command.nodes(),
+                command.shared().endpoint(),
+                command.shared().key(),
+                command.devices().isEmpty() ? "" : ", " + command.devices().size() + " devices imported");
     }
 
     private static @Nullable GatewaySettings gatewaySettings(StateTransaction tx) {
         return tx.cluster == null ? null : tx.cluster.gateways();
     }
 
-    private static @Nullable String validate(StateTransaction tx, InternalCommand.SetGateways command) {
+    private static @Nullable Message validate(StateTransaction tx, InternalCommand.SetGateways command) {
         if (command.nodes().size() > Limits.MAX_GATEWAYS) {
-            return "a cluster has at most " + Limits.MAX_GATEWAYS + " gateways";
+            return Message.of("a cluster can have at most %s gateways", Limits.MAX_GATEWAYS);
         }
         GatewaySettings current = gatewaySettings(tx);
         if (current == null || !current.key().equals(command.shared().key())) {
             // The system actor may only create the first key, so that two racing managers cannot replace each other's
             // key.
             if (command.secret() == null || (current != null && tx.actor.kind() == Actor.Kind.SYSTEM)) {
-                return "the gateways have another key by now; ask again";
+                return Message.of("the gateway key was changed concurrently; retry the request");
             }
             if (!command.devices().isEmpty() && countDevices(tx) > 0) {
-                return "the devices of this cluster know the gateways by another key than these do; remove them first, or add these with 'fabric device add'";
+                return Message.of(
+                        "the existing devices use a different gateway key than the imported ones;"
+                                + " remove them first, or add the new devices with 'fabric device add'");
             }
         }
         int port = command.shared().port();
         for (NodeId id : command.nodes()) {
             Node node = tx.nodes().get(id);
             if (node == null || !node.isHub()) {
-                return "a gateway has to be a hub: fabric node hub " + (node == null ? id : node.name());
+                return Message.of("a gateway must be a hub; run 'fabric node hub %s'", node == null ? id : node.name());
             }
             if (node.endpoints().mainPort() == port || node.endpoints().sparePort() == port) {
-                return node.name() + " uses port " + port
-                        + " for the mesh; take a gateway that has another --wireguard-port, or give devices another port";
+                return Message.of(
+                        "node %s already uses port %s for the mesh;"
+                                + " choose a gateway with a different --wireguard-port, or a different port for"
+                                          + " devices",
+                        node.name(),
+                        port);
             }
         }
         return null;
@@ -125,10 +132,11 @@ public final class DeviceHandler {
         }
         if (sealingGeneration != tx.sealing.generation()) {
             return HandlerResult.rejected(
-                    name, Reason.SEALING_OUTDATED, "the sealing key was rotated in the meantime; ask again");
+                    name, Reason.SEALING_OUTDATED, "the sealing key was rotated concurrently; retry the request");
         }
         if (secret.length() == 0 || secret.length() > MAX_SEALED_BYTES) {
-            return HandlerResult.rejected(name, Reason.INVALID, "a sealed key has 1 to " + MAX_SEALED_BYTES + " bytes");
+            return HandlerResult.rejected(
+                    name, Reason.INVALID, "a sealed key must be 1 to %s bytes long", MAX_SEALED_BYTES);
         }
         tx.secrets = tx.secrets.plus(name, secret);
         return null;
@@ -156,7 +164,7 @@ public final class DeviceHandler {
         for (Address address : addresses) {
             HandlerResult result =
                     AddressHandler.reserve(tx, new Command.ReserveAddress(address, GatewaySettings.RESERVED_NAME));
-            if (result.rejection() != null) {
+            if (result.isRejected()) {
                 return result;
             }
         }
@@ -196,16 +204,16 @@ public final class DeviceHandler {
                 JoinHandler.initialStatus(tx, token),
                 new Node.KeyState(keys, null, null),
                 new Node.Connectivity(NodeEndpoints.NONE, null, NodeRouting.NONE.withGateway(initialGateway(tx)))));
-        String detail =
-                "name " + device.name() + ", addresses " + addresses + (token == null ? "" : ", token " + token.id());
+        Message detail = Message.of(
+                "name %s, addresses %s%s", device.name(), addresses, token == null ? "" : ", token " + token.id());
         if (device.routes().isEmpty()) {
             return HandlerResult.accepted(id, detail);
         }
         HandlerResult routeResult =
                 RoutingHandler.approve(tx, new Command.ApproveRoutes(id, device.routes(), device.sameSite()));
-        return routeResult.rejection() == null
-                ? HandlerResult.accepted(id, detail + ", routes " + device.routes())
-                : routeResult;
+        return routeResult.isRejected()
+                ? routeResult
+                : HandlerResult.accepted(id, "%s, routes %s", detail, device.routes());
     }
 
     private static @Nullable HandlerResult validateToken(StateTransaction tx, InternalCommand.AddDevice command) {
@@ -217,7 +225,8 @@ public final class DeviceHandler {
             return HandlerResult.rejected(
                     device.id(),
                     Reason.NOT_ALLOWED,
-                    "a token admits a device alone; networks and addresses are an operator's choice");
+                    "a device that is added with a token cannot specify routes or addresses;"
+                            + " ask an operator to add it");
         }
         return token == null ? null : TokenHandler.validate(tx, token, Role.DEVICE);
     }
@@ -226,19 +235,26 @@ public final class DeviceHandler {
         GatewaySettings settings = gatewaySettings(tx);
         if (settings == null || initialGateway(tx) == null) {
             return HandlerResult.rejected(
-                    device.id(), Reason.INVALID, "this cluster has no gateway; name one: fabric device gateways NODE");
+                    device.id(),
+                    Reason.INVALID,
+                    "the cluster has no gateway; set one with 'fabric device gateways NODE'");
         }
         if (settings.key().equals(device.key())) {
             return HandlerResult.rejected(
-                    device.id(), Reason.KEY_TAKEN, "this is the key of the gateways; give that of the device");
+                    device.id(),
+                    Reason.KEY_TAKEN,
+                    "this public key belongs to the gateways; specify the device's own key");
         }
         if (countDevices(tx) >= Limits.MAX_DEVICES) {
             return HandlerResult.rejected(
-                    device.id(), Reason.LIMIT_REACHED, "the cluster has " + Limits.MAX_DEVICES + " devices, its limit");
+                    device.id(),
+                    Reason.LIMIT_REACHED,
+                    "the cluster has reached its limit of %s devices",
+                    Limits.MAX_DEVICES);
         }
         Duration ttl = device.ttl();
-        String error = ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(Limits.MAX_DEVICE_TTL) > 0)
-                ? "a device expires after 1 second to " + Limits.MAX_DEVICE_TTL.toDays() + " days"
+        Message error = ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(Limits.MAX_DEVICE_TTL) > 0)
+                ? Message.of("a device's lifetime must be between 1 second and %s days", Limits.MAX_DEVICE_TTL.toDays())
                 : TokenHandler.validate(device.tags());
         return error == null ? null : HandlerResult.rejected(device.id(), Reason.INVALID, error);
     }
@@ -246,9 +262,9 @@ public final class DeviceHandler {
     /** Leases the addresses that a device already has. Returns a rejection if one is unavailable, otherwise null. */
     private static @Nullable HandlerResult lease(StateTransaction tx, DeviceSpec device) {
         for (Address address : device.addresses()) {
-            String error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
+            Message error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
             if (error != null) {
-                return HandlerResult.rejected(device.id(), Reason.ADDRESS_TAKEN, device.name() + ": " + error);
+                return HandlerResult.rejected(device.id(), Reason.ADDRESS_TAKEN, "%s: %s", device.name(), error);
             }
             tx.addresses = tx.addresses.lease(address, device.id());
         }
@@ -274,7 +290,8 @@ public final class DeviceHandler {
     static HandlerResult move(StateTransaction tx, InternalCommand.MoveDevices command) {
         Node gateway = tx.nodes().get(command.gateway());
         if (gateway == null || !gateway.isActive() || !gateway.isGateway()) {
-            return HandlerResult.rejected(command.gateway(), Reason.NODE_WRONG_STATE, "this node is no gateway now");
+            return HandlerResult.rejected(
+                    command.gateway(), Reason.NODE_WRONG_STATE, "the node is not an active gateway");
         }
         for (NodeId id : command.devices()) {
             Node device = tx.nodes().get(id);
@@ -282,7 +299,6 @@ public final class DeviceHandler {
                 tx.updateNode(device.withRouting(device.routing().withGateway(gateway.id())));
             }
         }
-        return HandlerResult.accepted(
-                gateway.id(), "takes over " + command.devices().size() + " devices");
+        return HandlerResult.accepted(gateway.id(), "took over %s devices", command.devices().size());
     }
 }

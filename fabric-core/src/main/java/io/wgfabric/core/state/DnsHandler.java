@@ -30,20 +30,21 @@ final class DnsHandler {
         for (NodeName name : command.remove()) {
             if (!records.removeIf(record -> record.name().equals(name))) {
                 return HandlerResult.rejected(
-                        SUBJECT, Reason.INVALID, "no record is named " + name + "; see 'fabric dns list'");
+                        SUBJECT, Reason.INVALID, "DNS record %s not found; see 'fabric dns list'", name);
             }
         }
         for (DnsRecord record : command.add()) {
             NodeId holder = tx.ownerOf(record.name());
             if (holder != null) {
                 return HandlerResult.rejected(
-                        SUBJECT, Reason.NAME_TAKEN, "the name " + record.name() + " belongs to node " + holder);
+                        SUBJECT, Reason.NAME_TAKEN, "the name %s belongs to node %s", record.name(), holder);
             }
             if (record.address() == null && tx.ownerOf(new NodeName(record.target())) == null) {
                 return HandlerResult.rejected(
                         SUBJECT,
                         Reason.NODE_UNKNOWN,
-                        "no node is named " + record.target() + "; see 'fabric node list'");
+                        "no node named %s exists; see 'fabric node list'",
+                        record.target());
             }
             if (!records.contains(record)) {
                 records.add(record);
@@ -51,7 +52,10 @@ final class DnsHandler {
         }
         if (records.size() > Limits.MAX_DNS_RECORDS) {
             return HandlerResult.rejected(
-                    SUBJECT, Reason.LIMIT_REACHED, "the cluster has " + Limits.MAX_DNS_RECORDS + " records, its limit");
+                    SUBJECT,
+                    Reason.LIMIT_REACHED,
+                    "the cluster has reached its limit of %s DNS records",
+                    Limits.MAX_DNS_RECORDS);
         }
         DnsSettings dns;
         try {
@@ -60,14 +64,16 @@ final class DnsHandler {
                     records,
                     cluster.dns().upstreams());
         } catch (IllegalArgumentException e) {
-            return HandlerResult.rejected(SUBJECT, Reason.INVALID, String.valueOf(e.getMessage()));
+            return HandlerResult.rejected(SUBJECT, Reason.INVALID, DnsSettings.INVALID_DOMAIN);
         }
         tx.cluster = cluster.withDns(dns);
         tx.events.add(new Event.DnsChanged(dns));
         return HandlerResult.accepted(
                 SUBJECT,
-                "added " + command.add() + ", removed " + command.remove()
-                        + (command.domain() == null ? "" : ", domain " + command.domain()));
+                "added %s, removed %s%s",
+                command.add(),
+                command.remove(),
+                command.domain() == null ? "" : ", domain " + command.domain());
     }
 
     static HandlerResult setUpstream(StateTransaction tx, Command.SetUpstream command) {
@@ -78,14 +84,12 @@ final class DnsHandler {
             return HandlerResult.rejected(
                     SUBJECT,
                     Reason.LIMIT_REACHED,
-                    "the cluster has " + Limits.MAX_DNS_UPSTREAMS
-                            + " private domains, its limit; see 'fabric dns list'");
+                    "the cluster has reached its limit of %s private domains; see 'fabric dns list'",
+                    Limits.MAX_DNS_UPSTREAMS);
         }
         tx.cluster = cluster.withDns(dns);
         tx.events.add(new Event.DnsChanged(dns));
-        return HandlerResult.accepted(
-                SUBJECT,
-                command.upstream().domain() + " at " + command.upstream().servers());
+        return HandlerResult.accepted(SUBJECT, "%s at %s", command.upstream().domain(), command.upstream().servers());
     }
 
     /** Returns whether a custom record has this name, which makes it unavailable to nodes. */

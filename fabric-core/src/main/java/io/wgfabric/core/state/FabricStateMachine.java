@@ -3,10 +3,11 @@ package io.wgfabric.core.state;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.state.model.AuditChain;
@@ -22,14 +23,15 @@ import java.time.Instant;
  * <p>Every command, accepted or rejected, produces a new revision and one audit entry. The exceptions are commands
  * whose request ID is already stored and commands that find the idempotency table full.
  *
- * <p>Rejection messages and audit details are hashed into the state, so changing their text requires a new feature
- * level.
+ * <p>Rejection messages, audit details and status causes are hashed into the state, so changing their text requires a
+ * new feature level; see {@link LegacyMessages}.
  */
 public final class FabricStateMachine {
 
-    private static final Rejection TOO_MANY_REQUESTS = new Rejection(
-            Reason.TOO_MANY_REQUESTS,
-            "the cluster has too many requests to remember their answers; ask again in a minute");
+    private static final Message TOO_MANY_REQUESTS =
+            Message.of("the cluster is handling too many requests; retry in a minute");
+    private static final Message REQUEST_ID_REUSED =
+            Message.of("this request ID was already used for a different request; use a new ID");
 
     /** The new state and the outcome after applying one command. */
     public record ApplyResult(FabricState state, Outcome outcome) {}
@@ -45,7 +47,9 @@ public final class FabricStateMachine {
     public static ApplyResult apply(FabricState state, CommandEnvelope envelope, Bytes fingerprint) {
         IdempotencyTable.StoredOutcome stored = state.requests().find(IdempotencyTable.RequestKey.of(envelope));
         if (stored != null) {
-            return new ApplyResult(state, outcomeOfRetry(stored, fingerprint, state.revision()));
+            return stored.fingerprint().equals(fingerprint)
+                    ? new ApplyResult(state, stored.outcome())
+                    : rejectWithoutRecording(state, Reason.REQUEST_ID_REUSED, REQUEST_ID_REUSED);
         }
         boolean usesClusterTime = state.cluster() != null && state.cluster().level() >= FeatureLevels.CLUSTER_TIME;
         Instant proposedUptime = envelope.running();
@@ -56,14 +60,15 @@ public final class FabricStateMachine {
                 : proposedUptime == null ? state.uptime() : later(proposedUptime, state.uptime());
         if (state.requests().isFull(uptime)) {
             // A retry must return the original outcome, so reject the command if its outcome cannot be stored.
-            return new ApplyResult(state, new Outcome.Rejected(state.revision(), TOO_MANY_REQUESTS));
+            return rejectWithoutRecording(state, Reason.TOO_MANY_REQUESTS, TOO_MANY_REQUESTS);
         }
         StateTransaction tx = new StateTransaction(state, state.revision().next(), time, envelope.actor());
         HandlerResult result = PermissionChecker.check(tx, envelope.actor(), envelope.command());
-        if (result.rejection() == null) {
+        if (!result.isRejected()) {
             result = CommandRegistry.handle(tx, envelope);
         }
-        Rejection rejection = result.rejection();
+        String message = render(state, result.message());
+        Rejection rejection = result.reason() == null ? null : new Rejection(result.reason(), message);
         if (rejection != null) {
             // Roll back the handler's partial changes.
             tx = new StateTransaction(state, tx.revision, time, envelope.actor());
@@ -87,7 +92,7 @@ public final class FabricStateMachine {
                                 rejection == null
                                         ? "accepted"
                                         : rejection.reason().slug(),
-                                rejection == null ? result.detail() : rejection.message(),
+                                message,
                                 separatesRoutineAudit ? envelope.manager() : null,
                                 AuditChain.INITIAL_HASH));
         IdempotencyTable requests =
@@ -124,14 +129,18 @@ public final class FabricStateMachine {
         return a.isAfter(b) ? a : b;
     }
 
-    private static Outcome outcomeOfRetry(IdempotencyTable.StoredOutcome stored, Bytes fingerprint, Revision revision) {
-        if (stored.fingerprint().equals(fingerprint)) {
-            return stored.outcome();
-        }
-        return new Outcome.Rejected(
-                revision,
-                new Rejection(
-                        Reason.REQUEST_ID_REUSED,
-                        "this request id was used for another request; use a new one for a new request"));
+    private static ApplyResult rejectWithoutRecording(FabricState state, Reason reason, Message message) {
+        Rejection rejection = new Rejection(reason, render(state, message));
+        return new ApplyResult(state, new Outcome.Rejected(state.revision(), rejection));
+    }
+
+    /**
+     * Renders a message in the wording of the state to which the command is applied. A state without a cluster uses the
+     * legacy wording, because every version must be able to replay the start of a log.
+     */
+    static String render(FabricState state, Message message) {
+        return state.cluster() != null && state.cluster().level() >= FeatureLevels.REVISED_MESSAGES
+                ? message.toString()
+                : LegacyMessages.render(message);
     }
 }

@@ -26,11 +26,14 @@ final class FeatureLevelHandler {
         return HandlerResult.rejected(
                 subject,
                 Reason.LEVEL_TOO_LOW,
-                "this needs cluster level " + required + ", and the cluster is at level "
-                        + cluster.level()
-                        + (outdatedManagers.isEmpty()
-                                ? "; the leader raises it in a moment, ask again"
-                                : "; upgrade the managers " + String.join(", ", outdatedManagers)));
+                outdatedManagers.isEmpty()
+                        ? "this request requires feature level %s, but the cluster is at level %s;"
+                                  + " the leader is about to raise it, so retry shortly"
+                        : "this request requires feature level %s, but the cluster is at level %s;"
+                                  + " upgrade the managers %s",
+                required,
+                cluster.level(),
+                String.join(", ", outdatedManagers));
     }
 
     /** Returns whether the cluster has reached the given feature level. */
@@ -47,8 +50,10 @@ final class FeatureLevelHandler {
         return HandlerResult.rejected(
                 subject,
                 Reason.LEVEL_TOO_LOW,
-                "the cluster is at level " + cluster.level() + ", and this manager's software knows no level above "
-                        + services.maxFeatureLevel() + "; install a newer version");
+                "the cluster is at feature level %s, but this manager supports only up to level %s;"
+                        + " install a newer version",
+                cluster.level(),
+                services.maxFeatureLevel());
     }
 
     static HandlerResult raise(StateTransaction tx, InternalCommand.RaiseLevel command) {
@@ -57,18 +62,19 @@ final class FeatureLevelHandler {
             return HandlerResult.rejected(
                     "level " + command.level(),
                     Reason.INVALID,
-                    "a cluster's level only grows; it has this one already");
+                    "the cluster is already at this feature level or a higher one");
         }
         List<String> outdatedManagers = managersBelow(tx, command.level());
         if (!outdatedManagers.isEmpty()) {
             return HandlerResult.rejected(
                     "level " + command.level(),
                     Reason.LEVEL_TOO_LOW,
-                    "upgrade the managers " + String.join(", ", outdatedManagers) + " first");
+                    "upgrade the managers %s first",
+                    String.join(", ", outdatedManagers));
         }
         tx.cluster = cluster.withLevel(command.level());
         tx.events.add(new Event.LevelRaised(command.level()));
-        return HandlerResult.accepted("level " + command.level(), "from level " + cluster.level());
+        return HandlerResult.accepted("level " + command.level(), "from level %s", cluster.level());
     }
 
     private static List<String> managersBelow(StateTransaction tx, int level) {

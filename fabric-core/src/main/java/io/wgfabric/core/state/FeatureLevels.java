@@ -15,14 +15,18 @@ package io.wgfabric.core.state;
  *   <li>7: devices and gateways; multiple routers for one subnet.
  *   <li>8: tenants; hubs with an unresponsive agent are bypassed.
  *   <li>9: user sign-in with OpenID Connect.
+ *   <li>10: revised wording of rejection messages, audit details and status causes.
  * </ul>
+ *
+ * <p>The text that the state machine produces is part of the state: it is hashed into the audit chain and stored with
+ * outcomes and nodes. Changing even one character of it requires a new level.
  */
 public final class FeatureLevels {
     /** The feature level that every version supports. */
     public static final int INITIAL = 1;
 
     /** The highest feature level that this version supports. */
-    public static final int LATEST = 9;
+    public static final int LATEST = 10;
 
     /**
      * The level from which the state's time follows the clocks of a majority, and stored outcomes expire by cluster
@@ -50,6 +54,9 @@ public final class FeatureLevels {
 
     /** The level from which a cluster with tenants must keep the hub topology, and unresponsive hubs are bypassed. */
     public static final int TENANTS = 8;
+
+    /** The level from which the state machine no longer uses the wording in {@code LegacyMessages}. */
+    public static final int REVISED_MESSAGES = 10;
 
     private FeatureLevels() {}
 }

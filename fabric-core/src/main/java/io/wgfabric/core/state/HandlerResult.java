@@ -1,22 +1,36 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.Rejection;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.Rejection.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a command handler, with the subject and detail for the audit log.
+ * The result of a command handler. The subject and the message are hashed into the state, so neither can be reworded
+ * without a new feature level; see {@link LegacyMessages}.
  *
- * @param rejection null if the command was accepted
+ * @param message the audit detail if the command was accepted, otherwise the rejection message
+ * @param reason null if the command was accepted
  */
 record HandlerResult(
-        String subject, String detail, @Nullable Rejection rejection) {
+        String subject, Message message, @Nullable Reason reason) {
 
-    static HandlerResult accepted(Object subject, String detail) {
+    static HandlerResult accepted(Object subject, Message detail) {
         return new HandlerResult(subject.toString(), detail, null);
     }
 
-    static HandlerResult rejected(Object subject, Reason reason, String message) {
-        return new HandlerResult(subject.toString(), "", new Rejection(reason, message));
+    static HandlerResult accepted(Object subject, String template, Object... arguments) {
+        return accepted(subject, Message.of(template, arguments));
+    }
+
+    static HandlerResult rejected(Object subject, Reason reason, Message message) {
+        return new HandlerResult(subject.toString(), message, reason);
+    }
+
+    static HandlerResult rejected(Object subject, Reason reason, String template, Object... arguments) {
+        return rejected(subject, reason, Message.of(template, arguments));
+    }
+
+    boolean isRejected() {
+        return reason != null;
     }
 }

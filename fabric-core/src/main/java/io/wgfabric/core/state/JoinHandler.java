@@ -2,6 +2,7 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
@@ -57,9 +58,12 @@ final class JoinHandler {
                 new Node.Connectivity(command.endpoints(), command.services(), null)));
         return HandlerResult.accepted(
                 command.node(),
-                "name " + name + ", role " + command.role().text() + ", addresses " + addresses
-                        + (token == null ? "" : ", token " + token.id())
-                        + (pending ? ", waits for approval" : ""));
+                "name %s, role %s, addresses %s%s%s",
+                name,
+                command.role().text(),
+                addresses,
+                token == null ? "" : ", token " + token.id(),
+                pending ? Message.of(", pending approval") : "");
     }
 
     /** Records one use of the token by a node. Does nothing if the token is null. */
@@ -74,7 +78,8 @@ final class JoinHandler {
     /** Returns the status of a new node: pending if its token requires approval, otherwise active. */
     static Node.Status initialStatus(StateTransaction tx, @Nullable Token token) {
         return token != null && token.needsApproval()
-                ? new Node.Status(Node.State.PENDING, tx.time, "waits for approval", null, tx.actor)
+                ? new Node.Status(
+                        Node.State.PENDING, tx.time, tx.render(Message.of("pending approval")), null, tx.actor)
                 : new Node.Status(Node.State.ACTIVE, tx.time, "joined", null, tx.actor);
     }
 
@@ -89,12 +94,17 @@ final class JoinHandler {
                     command.role() == Role.MGMT && tx.nodes().values().stream().noneMatch(Node::isManager);
             if (!isFirstManager || actor.kind() == Actor.Kind.TOKEN) {
                 return HandlerResult.rejected(
-                        command.node(), Reason.NOT_ALLOWED, "a node joins with a token: fabric token create");
+                        command.node(),
+                        Reason.NOT_ALLOWED,
+                        "a join token is required; create one with 'fabric token create'");
             }
         } else {
             if (actor.kind() == Actor.Kind.TOKEN
                     && !actor.id().equals(command.token().text())) {
-                return HandlerResult.rejected(command.node(), Reason.NOT_ALLOWED, "a token admits only by itself");
+                return HandlerResult.rejected(
+                        command.node(),
+                        Reason.NOT_ALLOWED,
+                        "the token in the request differs from the token used to authenticate");
             }
             HandlerResult tokenRejection = TokenHandler.validate(tx, command.token(), command.role());
             if (tokenRejection != null) {
@@ -103,7 +113,9 @@ final class JoinHandler {
         }
         if ((command.role() == Role.MGMT) != (command.services() != null)) {
             return HandlerResult.rejected(
-                    command.node(), Reason.INVALID, "a manager, and only a manager, says where its services are");
+                    command.node(),
+                    Reason.INVALID,
+                    "service addresses are required for a manager and not allowed for other nodes");
         }
         HandlerResult levelRejection = FeatureLevelHandler.validate(tx, command.node(), command.services());
         if (levelRejection != null) {
@@ -119,7 +131,8 @@ final class JoinHandler {
             return HandlerResult.rejected(
                     command.node(),
                     Reason.LIMIT_REACHED,
-                    "the cluster has " + Limits.MAX_MANAGERS + " managers, its limit; remove one first");
+                    "the cluster has reached its limit of %s managers; remove one first",
+                    Limits.MAX_MANAGERS);
         }
         return null;
     }
@@ -127,7 +140,7 @@ final class JoinHandler {
     /** Returns a rejection if the ID, name or keys are unavailable or the node limit is reached, otherwise null. */
     static @Nullable HandlerResult validate(StateTransaction tx, NodeId node, NodeName name, NodeKeys keys) {
         if (tx.nodes().containsKey(node)) {
-            return HandlerResult.rejected(node, Reason.NODE_EXISTS, "this node is a member already");
+            return HandlerResult.rejected(node, Reason.NODE_EXISTS, "this node is already a member of the cluster");
         }
         HandlerResult nameRejection = NodeHandler.validateName(tx, node, name);
         if (nameRejection != null) {
@@ -139,12 +152,13 @@ final class JoinHandler {
                 return HandlerResult.rejected(
                         node,
                         Reason.KEY_TAKEN,
-                        "this WireGuard key belongs to node " + holder + "; every node makes keys of its own");
+                        "this WireGuard key belongs to node %s; each node must generate its own keys",
+                        holder);
             }
         }
         if (tx.nodes().size() >= Limits.MAX_NODES) {
             return HandlerResult.rejected(
-                    node, Reason.LIMIT_REACHED, "the cluster has " + Limits.MAX_NODES + " nodes, its limit");
+                    node, Reason.LIMIT_REACHED, "the cluster has reached its limit of %s nodes", Limits.MAX_NODES);
         }
         return null;
     }
@@ -163,7 +177,7 @@ final class JoinHandler {
                 continue;
             }
             if (token != null && fixed != null && fixed.isV4() == v4) {
-                String error = tx.addresses.checkAvailable(fixed, name, token.id(), tx.time);
+                Message error = tx.addresses.checkAvailable(fixed, name, token.id(), tx.time);
                 if (error != null) {
                     return HandlerResult.rejected(node, Reason.ADDRESS_TAKEN, error);
                 }
@@ -221,8 +235,8 @@ final class JoinHandler {
         return HandlerResult.rejected(
                 node,
                 Reason.POOL_EXHAUSTED,
-                "no " + (v4 ? "IPv4" : "IPv6") + " address is free"
-                        + (nextExpiry == null ? "" : " before " + nextExpiry.until())
-                        + "; add a pool with 'fabric ipam add-pool CIDR', or remove nodes");
+                "no %s address is free%s; add a pool with 'fabric ipam add-pool CIDR', or remove nodes",
+                v4 ? "IPv4" : "IPv6",
+                nextExpiry == null ? "" : " before " + nextExpiry.until());
     }
 }

@@ -2,9 +2,10 @@ package io.wgfabric.core.state;
 
 import io.wgfabric.api.Command.RotateNodeKey;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.KeyRotation.Phase;
+import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
 import io.wgfabric.core.state.InternalCommand.PublishKey;
@@ -31,25 +32,26 @@ final class KeyRotationHandler {
             return HandlerResult.rejected(
                     node.id(),
                     Reason.INVALID,
-                    "the key of device " + node.name()
-                            + " is in its file; for a new one remove the device and add it again");
+                    "cannot rotate the key of device %s, which is in its configuration file;"
+                            + " remove the device and add it again",
+                    node.name());
         }
         if (!node.isActive()) {
             return HandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
-                    "node " + node.name()
-                            + (node.isPending()
-                                    ? " waits for approval; approve it first"
-                                    : " is quarantined; release it first"));
+                    node.isPending()
+                            ? "node %s is pending approval; approve it first"
+                            : "node %s is quarantined; release it first",
+                    node.name());
         }
         if (node.rotation() != null) {
             return HandlerResult.rejected(
-                    node.id(), Reason.ROTATION_WRONG_PHASE, "node " + node.name() + " is rotating its keys already");
+                    node.id(), Reason.ROTATION_WRONG_PHASE, "node %s is already rotating its keys", node.name());
         }
         setPhase(tx, node, Phase.WAITING);
         resumeWaiting(tx);
-        return HandlerResult.accepted(node.id(), "rotation began");
+        return HandlerResult.accepted(node.id(), "rotation started");
     }
 
     static HandlerResult publish(StateTransaction tx, PublishKey command) {
@@ -63,7 +65,9 @@ final class KeyRotationHandler {
         }
         if (tx.ownerOf(command.key()) != null) {
             return HandlerResult.rejected(
-                    node.id(), Reason.KEY_TAKEN, "this WireGuard key is in use; every plane gets a key of its own");
+                    node.id(),
+                    Reason.KEY_TAKEN,
+                    "this WireGuard key is already in use; each interface needs its own key");
         }
         Node rekeyed = node.withKeys(
                 node.keys().withKey(command.plane(), command.key(), PresharedKeyHandler.activeGeneration(tx)),
@@ -75,7 +79,7 @@ final class KeyRotationHandler {
         setPhase(tx, rekeyed, command.plane() == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK);
         PresharedKeyHandler.deleteUnusedSecrets(tx);
         resumeWaiting(tx);
-        return HandlerResult.accepted(node.id(), "new key on plane " + command.plane() + ": " + command.key());
+        return HandlerResult.accepted(node.id(), "new key for interface %s: %s", command.plane(), command.key());
     }
 
     static HandlerResult advance(StateTransaction tx, AdvanceRotation command) {
@@ -95,9 +99,9 @@ final class KeyRotationHandler {
         resumeWaiting(tx);
         return HandlerResult.accepted(
                 node.id(),
-                (command.abort() ? "given up in phase " : "ended phase ")
-                        + command.from()
-                        + (next == null ? ", rotation over" : ""));
+                command.abort() ? "aborted in phase %s%s" : "ended phase %s%s",
+                command.from(),
+                next == null ? Message.of(", rotation finished") : "");
     }
 
     /**
@@ -156,11 +160,13 @@ final class KeyRotationHandler {
 
     private static HandlerResult wrongPhase(Node node, Phase expectedPhase) {
         KeyRotation rotation = node.rotation();
-        return HandlerResult.rejected(
-                node.id(),
-                Reason.ROTATION_WRONG_PHASE,
-                "node " + node.name()
-                        + (rotation == null ? " is not rotating its keys" : " is in phase " + rotation.phase())
-                        + ", not in " + expectedPhase);
+        Message message = rotation == null
+                ? Message.of("node %s is not rotating its keys; expected phase %s", node.name(), expectedPhase)
+                : Message.of(
+                        "node %s is in rotation phase %s; cannot end phase %s",
+                        node.name(),
+                        rotation.phase(),
+                        expectedPhase);
+        return HandlerResult.rejected(node.id(), Reason.ROTATION_WRONG_PHASE, message);
     }
 }

@@ -6,6 +6,7 @@ import io.wgfabric.api.Command.RenewNode;
 import io.wgfabric.api.Command.TagNode;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
@@ -21,7 +22,7 @@ final class NodeHandler {
     private NodeHandler() {}
 
     static HandlerResult nodeNotFound(NodeId node) {
-        return HandlerResult.rejected(node, Reason.NODE_UNKNOWN, "no node " + node + "; see 'fabric node list'");
+        return HandlerResult.rejected(node, Reason.NODE_UNKNOWN, "node %s not found; see 'fabric node list'", node);
     }
 
     static HandlerResult update(StateTransaction tx, UpdateNode command) {
@@ -31,15 +32,16 @@ final class NodeHandler {
         }
         if (node.isManager() != (command.services() != null)) {
             return HandlerResult.rejected(
-                    node.id(), Reason.INVALID, "a manager, and only a manager, says where its services are");
+                    node.id(),
+                    Reason.INVALID,
+                    "service addresses are required for a manager and not allowed for other nodes");
         }
         HandlerResult levelRejection = FeatureLevelHandler.validate(tx, node.id(), command.services());
         if (levelRejection != null) {
             return levelRejection;
         }
         tx.updateNode(node.withEndpoints(command.endpoints(), command.services()));
-        return HandlerResult.accepted(
-                node.id(), "endpoints " + command.endpoints().addresses());
+        return HandlerResult.accepted(node.id(), "endpoints %s", command.endpoints().addresses());
     }
 
     static HandlerResult remove(StateTransaction tx, RemoveNode command) {
@@ -59,7 +61,7 @@ final class NodeHandler {
         if (node.rotation() != null) {
             KeyRotationHandler.resumeWaiting(tx);
         }
-        return HandlerResult.accepted(node.id(), "name " + node.name() + ": " + command.reason());
+        return HandlerResult.accepted(node.id(), "name %s: %s", node.name(), command.reason());
     }
 
     /**
@@ -75,19 +77,20 @@ final class NodeHandler {
             return HandlerResult.rejected(
                     node.id(),
                     Reason.INVALID,
-                    "manager " + node.name() + " issues its own certificate; start it: fabric server run");
+                    "manager %s renews its own certificate; start it with 'fabric server run'",
+                    node.name());
         }
         if (!node.isActive()) {
             return HandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
-                    "node " + node.name() + " is "
-                            + (node.isPending()
-                                    ? "waiting for approval; let it in with 'fabric node approve'"
-                                    : "quarantined; let it in with 'fabric node release'"));
+                    node.isPending()
+                            ? "node %s is pending approval; approve it with 'fabric node approve'"
+                            : "node %s is quarantined; release it with 'fabric node release'",
+                    node.name());
         }
-        tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, "let in again", null, tx.actor));
-        return HandlerResult.accepted(node.id(), "name " + node.name());
+        tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, tx.render(Message.of("renewed")), null, tx.actor));
+        return HandlerResult.accepted(node.id(), "name %s", node.name());
     }
 
     static HandlerResult rename(StateTransaction tx, RenameNode command) {
@@ -98,7 +101,7 @@ final class NodeHandler {
         NodeName oldName = node.name();
         NodeName name = command.name();
         if (name.equals(oldName)) {
-            return HandlerResult.accepted(node.id(), "its name was " + name + " already");
+            return HandlerResult.accepted(node.id(), "already named %s", name);
         }
         HandlerResult rejection = validateName(tx, node.id(), name);
         if (rejection != null) {
@@ -110,8 +113,11 @@ final class NodeHandler {
                 return HandlerResult.rejected(
                         node.id(),
                         Reason.ADDRESS_TAKEN,
-                        "address " + reservedAddress + " is reserved for the next node named " + name
-                                + "; drop that first with 'fabric ipam release " + reservedAddress + "'");
+                        "address %s is reserved for the next node named %s;"
+                                + " release it first with 'fabric ipam release %s'",
+                        reservedAddress,
+                        name,
+                        reservedAddress);
             }
         }
         for (boolean v4 : new boolean[] {true, false}) {
@@ -121,25 +127,25 @@ final class NodeHandler {
             }
         }
         tx.updateNode(node.withName(name));
-        return HandlerResult.accepted(node.id(), "from " + oldName + " to " + name);
+        return HandlerResult.accepted(node.id(), "from %s to %s", oldName, name);
     }
 
     /** Returns a rejection if the node cannot use the given name, otherwise null. */
     static @Nullable HandlerResult validateName(StateTransaction tx, NodeId node, NodeName name) {
         if (NodeId.isValid(name.text()) && !name.text().equals(node.text())) {
             return HandlerResult.rejected(
-                    node, Reason.INVALID, "the name " + name + " reads like a node's id; choose another");
+                    node, Reason.INVALID, "the name %s has the format of a node ID; choose another", name);
         }
         if (name.equals(GatewaySettings.RESERVED_NAME) && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
-            return HandlerResult.rejected(
-                    node, Reason.NAME_TAKEN, "the name " + name + " is the fabric's own; choose another");
+            return HandlerResult.rejected(node, Reason.NAME_TAKEN, "the name %s is reserved; choose another", name);
         }
         if (DnsHandler.hasRecord(tx, name)) {
             return HandlerResult.rejected(
                     node,
                     Reason.NAME_TAKEN,
-                    "the name " + name + " is a record of the cluster's; drop that first with 'fabric dns remove "
-                            + name + "'");
+                    "the name %s is used by a DNS record; remove it first with 'fabric dns remove %s'",
+                    name,
+                    name);
         }
         NodeId owner = tx.ownerOf(name);
         return owner == null || owner.equals(node)
@@ -147,8 +153,9 @@ final class NodeHandler {
                 : HandlerResult.rejected(
                         node,
                         Reason.NAME_TAKEN,
-                        "the name " + name + " belongs to node " + owner
-                                + "; choose another with --name, or remove that node first");
+                        "the name %s belongs to node %s; choose another with --name, or remove that node first",
+                        name,
+                        owner);
     }
 
     static HandlerResult tag(StateTransaction tx, TagNode command) {
@@ -156,12 +163,12 @@ final class NodeHandler {
         if (node == null) {
             return nodeNotFound(command.node());
         }
-        String error = TokenHandler.validate(command.tags());
+        Message error = TokenHandler.validate(command.tags());
         if (error != null) {
             return HandlerResult.rejected(node.id(), Reason.INVALID, error);
         }
         tx.updateNode(node.withTags(Collections.unmodifiableSortedSet(new TreeSet<>(command.tags()))));
-        return HandlerResult.accepted(node.id(), "tags " + node.tags() + " became " + command.tags());
+        return HandlerResult.accepted(node.id(), "tags changed from %s to %s", node.tags(), command.tags());
     }
 
     static boolean isLastActiveManager(StateTransaction tx, Node node) {
@@ -175,11 +182,11 @@ final class NodeHandler {
 
     static HandlerResult lastManagerRejection(NodeId node, String action) {
         return HandlerResult.rejected(
-                node, Reason.LAST_MANAGER, "the last manager cannot be " + action + "; add another one first");
+                node, Reason.LAST_MANAGER, "the last manager cannot be %s; add another one first", action);
     }
 
     static HandlerResult reasonTooLong(NodeId node) {
         return HandlerResult.rejected(
-                node, Reason.INVALID, "a reason has at most " + Limits.MAX_REASON_LENGTH + " characters");
+                node, Reason.INVALID, "the reason must be at most %s characters long", Limits.MAX_REASON_LENGTH);
     }
 }

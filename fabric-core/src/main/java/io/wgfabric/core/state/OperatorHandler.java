@@ -24,37 +24,41 @@ final class OperatorHandler {
             return HandlerResult.rejected(
                     operator.id(),
                     Reason.INVALID,
-                    "an operator's name is 1 to " + Limits.MAX_TAG_LENGTH + " printable characters without spaces");
+                    "an operator name must be 1 to %s printable characters without spaces",
+                    Limits.MAX_TAG_LENGTH);
         }
         if (tx.operators.containsKey(operator.id())) {
             return HandlerResult.rejected(
-                    operator.id(), Reason.OPERATOR_EXISTS, "this operator id exists; make another credential");
+                    operator.id(),
+                    Reason.OPERATOR_EXISTS,
+                    "this operator ID already exists; generate a new credential");
         }
         if (tx.operators.values().stream().anyMatch(other -> other.name().equals(operator.name()))) {
             return HandlerResult.rejected(
                     operator.id(),
                     Reason.OPERATOR_EXISTS,
-                    "there is an operator " + operator.name() + "; choose another name, or revoke that one first");
+                    "operator %s already exists; choose another name, or revoke that operator first",
+                    operator.name());
         }
         if (tx.operators.size() >= Limits.MAX_OPERATORS) {
             return HandlerResult.rejected(
                     operator.id(),
                     Reason.LIMIT_REACHED,
-                    "the cluster has " + Limits.MAX_OPERATORS + " operators, its limit; revoke one first");
+                    "the cluster has reached its limit of %s operators; revoke one first",
+                    Limits.MAX_OPERATORS);
         }
         tx.operators = tx.operators.plus(operator.id(), operator);
         tx.events.add(new Event.OperatorCreated(operator.id()));
-        return HandlerResult.accepted(
-                operator.id(),
-                "name " + operator.name() + ", access " + operator.access().text());
+        return HandlerResult.accepted(operator.id(), "name %s, role %s", operator.name(), operator.access().text());
     }
 
     static HandlerResult setProvider(StateTransaction tx, Command.SetIdentityProvider command) {
         IdentityProvider provider = command.provider();
         tx.cluster = Objects.requireNonNull(tx.cluster).withProvider(provider);
         tx.events.add(new Event.IdentityProviderSet());
-        return HandlerResult.accepted(
-                "sign-in", provider == null ? "no provider" : provider.issuer() + ", roles " + provider.roles());
+        return provider == null
+                ? HandlerResult.accepted("sign-in", "no provider")
+                : HandlerResult.accepted("sign-in", "%s, roles %s", provider.issuer(), provider.roles());
     }
 
     static HandlerResult revoke(StateTransaction tx, RevokeOperator command) {
@@ -63,7 +67,8 @@ final class OperatorHandler {
             return HandlerResult.rejected(
                     command.operator(),
                     Reason.OPERATOR_UNKNOWN,
-                    "no operator " + command.operator() + "; see 'fabric operator list'");
+                    "operator %s not found; see 'fabric operator list'",
+                    command.operator());
         }
         boolean lastAdmin = operator.access() == AccessLevel.ADMIN
                 && tx.operators.values().stream()
@@ -74,13 +79,11 @@ final class OperatorHandler {
             return HandlerResult.rejected(
                     operator.id(),
                     Reason.LAST_ADMIN,
-                    operator.name() + " is the last admin; create another one first:"
-                            + " fabric operator create NAME --role admin");
+                    "%s is the last admin; create another one first: fabric operator create NAME --role admin",
+                    operator.name());
         }
         tx.operators = tx.operators.minus(operator.id());
         tx.events.add(new Event.OperatorRevoked(operator.id()));
-        return HandlerResult.accepted(
-                operator.id(),
-                "name " + operator.name() + ", access " + operator.access().text());
+        return HandlerResult.accepted(operator.id(), "name %s, role %s", operator.name(), operator.access().text());
     }
 }

@@ -97,15 +97,14 @@ final class PermissionChecker {
                 requirement.subject(),
                 Reason.NOT_ALLOWED,
                 admitsManager
-                        ? "only an admin lets managers in, since they have the keys of the cluster"
-                        : "this credential may not do that; use one that may");
+                        ? "only an admin can admit managers, because managers hold the cluster's keys"
+                        : "permission denied: this credential is not allowed to perform this operation");
     }
 
     static HandlerResult recordRejection(StateTransaction tx, InternalCommand.RecordRefusal command) {
         tx.events.add(new Event.RefusalRecorded());
         return HandlerResult.accepted(
-                command.subject(),
-                "refused " + command.count() + " times: " + command.reason().slug());
+                command.subject(), "rejected %s times: %s", command.count(), command.reason().slug());
     }
 
     private static boolean admitsManager(StateTransaction tx, Command command) {

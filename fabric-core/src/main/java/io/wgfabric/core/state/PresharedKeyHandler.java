@@ -40,22 +40,26 @@ public final class PresharedKeyHandler {
         boolean enable = secret != null;
         if (enable == current.on()) {
             tx.events.add(new Event.PresharedKeysSet(current));
-            return HandlerResult.accepted(subject, (enable ? "on" : "off") + " already");
+            return HandlerResult.accepted(subject, enable ? "already enabled" : "already disabled");
         }
         int expectedGeneration = enable ? current.generation() + 1 : current.generation();
         if (command.generation() != expectedGeneration) {
             return HandlerResult.rejected(
                     subject,
                     Reason.SEALING_OUTDATED,
-                    "the pre-shared keys are of generation " + current.generation() + " by now; ask again");
+                    "the pre-shared keys were changed concurrently and are at generation %s; retry the request",
+                    current.generation());
         }
         if (secret != null) {
             if (command.sealing() != tx.sealing.generation()) {
                 return HandlerResult.rejected(
-                        subject, Reason.SEALING_OUTDATED, "the sealing key was rotated in the meantime; ask again");
+                        subject,
+                        Reason.SEALING_OUTDATED,
+                        "the sealing key was rotated concurrently; retry the request");
             }
             if (secret.length() == 0 || secret.length() > MAX_BYTES) {
-                return HandlerResult.rejected(subject, Reason.INVALID, "a secret has 1 to " + MAX_BYTES + " bytes");
+                return HandlerResult.rejected(
+                        subject, Reason.INVALID, "a secret must be 1 to %s bytes long", MAX_BYTES);
             }
             tx.secrets = tx.secrets.plus(secretName(expectedGeneration), secret);
         }
@@ -63,7 +67,7 @@ public final class PresharedKeyHandler {
         tx.cluster = cluster.withPresharedKeys(newState);
         deleteUnusedSecrets(tx);
         tx.events.add(new Event.PresharedKeysSet(newState));
-        return HandlerResult.accepted(subject, enable ? "on, generation " + expectedGeneration : "off");
+        return HandlerResult.accepted(subject, enable ? "on, generation %s" : "off", expectedGeneration);
     }
 
     /**

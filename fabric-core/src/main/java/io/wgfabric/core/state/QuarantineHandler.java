@@ -4,6 +4,7 @@ import io.wgfabric.api.Command.QuarantineNode;
 import io.wgfabric.api.Command.ReleaseNode;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Token;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Handles the commands that quarantine and release nodes. */
 final class QuarantineHandler {
     /** The status cause of a node whose quarantine has expired. */
-    static final String EXPIRED_CAUSE = "its quarantine was over";
+    private static final Message EXPIRED_CAUSE = Message.of("quarantine expired");
 
     private static final Duration MIN_DURATION = Duration.ofSeconds(1);
 
@@ -36,22 +37,23 @@ final class QuarantineHandler {
             return HandlerResult.rejected(
                     node.id(),
                     Reason.INVALID,
-                    "a quarantine that ends by itself lasts between 1 second and "
-                            + Limits.MAX_QUARANTINE_DURATION.toDays() + " days");
+                    "the quarantine duration must be between 1 second and %s days",
+                    Limits.MAX_QUARANTINE_DURATION.toDays());
         }
         if (node.isPending()) {
             return HandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
-                    "node " + node.name() + " waits for approval and is in no configuration; to be rid of it, remove"
-                            + " it");
+                    "node %s is pending approval and cannot be quarantined; remove it instead",
+                    node.name());
         }
         if (node.isQuarantined() && node.status().until() == null) {
             return HandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
-                    "node " + node.name() + " is quarantined already: "
-                            + node.status().cause());
+                    "node %s is already quarantined: %s",
+                    node.name(),
+                    node.status().cause());
         }
         if (NodeHandler.isLastActiveManager(tx, node)) {
             return NodeHandler.lastManagerRejection(node.id(), "quarantined");
@@ -61,8 +63,9 @@ final class QuarantineHandler {
         if (node.rotation() != null) {
             KeyRotationHandler.resumeWaiting(tx);
         }
-        return HandlerResult.accepted(
-                node.id(), until == null ? command.reason() : command.reason() + "; until " + until);
+        return until == null
+                ? HandlerResult.accepted(node.id(), "%s", command.reason())
+                : HandlerResult.accepted(node.id(), "%s; until %s", command.reason(), until);
     }
 
     /**
@@ -71,7 +74,7 @@ final class QuarantineHandler {
      *
      * @return the detail text for the audit log
      */
-    static String quarantineJoinedNodes(StateTransaction tx, Token token) {
+    static Message quarantineJoinedNodes(StateTransaction tx, Token token) {
         String reason = "its token " + token.id() + " was revoked";
         int count = 0;
         boolean skippedLastManager = false;
@@ -92,7 +95,7 @@ final class QuarantineHandler {
         if (abortedRotation) {
             KeyRotationHandler.resumeWaiting(tx);
         }
-        return "quarantined " + count + " nodes" + (skippedLastManager ? ", but not the last manager" : "");
+        return Message.of("quarantined %s nodes%s", count, skippedLastManager ? ", but not the last manager" : "");
     }
 
     private static void applyQuarantine(StateTransaction tx, Node node, String reason, @Nullable Instant until) {
@@ -109,8 +112,10 @@ final class QuarantineHandler {
             return HandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
-                    "node " + node.name() + " is not quarantined"
-                            + (node.isPending() ? "; it waits for approval: fabric node approve" : ""));
+                    node.isPending()
+                            ? "node %s is pending approval, not quarantined; use 'fabric node approve'"
+                            : "node %s is not quarantined",
+                    node.name());
         }
         activate(tx, node, "released");
         return HandlerResult.accepted(node.id(), "");
@@ -127,11 +132,18 @@ final class QuarantineHandler {
             return HandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
-                    "node " + node.name() + " is in no quarantine that was to end by " + command.until());
+                    "node %s has no quarantine that expired at %s",
+                    node.name(),
+                    command.until());
         }
-        activate(tx, node, EXPIRED_CAUSE);
-        return HandlerResult.accepted(
-                node.id(), "quarantined for: " + node.status().cause());
+        activate(tx, node, tx.render(EXPIRED_CAUSE));
+        return HandlerResult.accepted(node.id(), "quarantined for: %s", node.status().cause());
+    }
+
+    /** Returns whether the node's status records an expired quarantine, in the wording of any feature level. */
+    static boolean hasExpiredCause(Node node) {
+        String cause = node.status().cause();
+        return cause.equals(EXPIRED_CAUSE.toString()) || cause.equals(LegacyMessages.render(EXPIRED_CAUSE));
     }
 
     private static void activate(StateTransaction tx, Node node, String cause) {

@@ -7,6 +7,7 @@ import io.wgfabric.api.Command.SetMeshPolicy;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
@@ -46,7 +47,7 @@ final class RoutingHandler {
             return HandlerResult.rejected(
                     "mesh",
                     Reason.INVALID,
-                    "no node could be a hub: one that the others can reach has to be told so, with 'fabric node hub'");
+                    "the hub topology requires a hub; make a reachable node a hub with 'fabric node hub'");
         }
         if (!hubTopology
                 && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.TENANTS)
@@ -54,16 +55,18 @@ final class RoutingHandler {
             return HandlerResult.rejected(
                     "mesh",
                     Reason.INVALID,
-                    "in a mesh the tenants would see each other; take their rules out of the access policy first");
+                    "the mesh topology would make tenants visible to each other;"
+                            + " remove their rules from the access policy first");
         }
         tx.cluster = cluster.withMeshSettings(command.policy());
         tx.events.add(new Event.MeshPolicySet(command.policy()));
         return HandlerResult.accepted(
                 "mesh",
-                "topology " + command.policy().topology().text() + ", keys rotated "
-                        + (command.policy().rotateEvery() == null
-                                ? "when asked for"
-                                : "every " + command.policy().rotateEvery().toSeconds() + " s"));
+                "topology %s, keys rotated %s",
+                command.policy().topology().text(),
+                command.policy().rotateEvery() == null
+                        ? Message.of("on demand")
+                        : "every " + command.policy().rotateEvery().toSeconds() + " s");
     }
 
     static HandlerResult setHub(StateTransaction tx, SetHub command) {
@@ -75,7 +78,8 @@ final class RoutingHandler {
             return HandlerResult.rejected(
                     node.id(),
                     Reason.INVALID,
-                    "node " + node.name() + " offers no address at which others reach it; a hub needs one");
+                    "node %s cannot be a hub because it advertises no endpoint",
+                    node.name());
         }
         if (command.hub()
                 && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
@@ -83,14 +87,14 @@ final class RoutingHandler {
             return HandlerResult.rejected(
                     node.id(),
                     Reason.INVALID,
-                    "node " + node.name() + " does not offer to forward for others; who runs that machine says"
-                            + " 'fabric peer offer hub' there");
+                    "node %s has not offered to be a hub; run 'fabric peer offer hub' on that node",
+                    node.name());
         }
         if (!command.hub() && isLastHub(tx, node)) {
             return lastHubRejection(node);
         }
         tx.updateNode(node.withRouting(node.routing().withHub(command.hub())));
-        return HandlerResult.accepted(node.id(), command.hub() ? "is a hub" : "is no hub");
+        return HandlerResult.accepted(node.id(), command.hub() ? "hub role enabled" : "hub role disabled");
     }
 
     static HandlerResult bypass(StateTransaction tx, InternalCommand.BypassHub command) {
@@ -101,14 +105,17 @@ final class RoutingHandler {
         tx.updateNode(node.withRouting(node.routing().withBypassed(command.bypassed())));
         return HandlerResult.accepted(
                 node.id(),
-                command.bypassed() ? "its agent is silent, so spokes use other hubs" : "spokes may use it again");
+                command.bypassed()
+                        ? "the hub's agent is unresponsive, so spokes use other hubs"
+                        : "spokes can use the hub again");
     }
 
     private static HandlerResult lastHubRejection(Node node) {
         return HandlerResult.rejected(
                 node.id(),
                 Reason.INVALID,
-                "node " + node.name() + " is the last hub of a cluster that needs one; make another one first");
+                "node %s is the last hub, and the hub topology requires one; add another hub first",
+                node.name());
     }
 
     /**
@@ -141,7 +148,7 @@ final class RoutingHandler {
         if (node == null) {
             return NodeHandler.nodeNotFound(command.node());
         }
-        String error = validateRoutes(tx, command.networks());
+        Message error = validateRoutes(tx, command.networks());
         if (error != null) {
             return HandlerResult.rejected(node.id(), Reason.INVALID, error);
         }
@@ -151,15 +158,15 @@ final class RoutingHandler {
             return lastHubRejection(node);
         }
         tx.updateNode(node.withRouting(withdrewConsent ? routing.withHub(false) : routing));
-        return HandlerResult.accepted(node.id(), "offers " + command.networks());
+        return HandlerResult.accepted(node.id(), "advertises %s", command.networks());
     }
 
-    private static @Nullable String validateRoutes(StateTransaction tx, List<Prefix> networks) {
+    private static @Nullable Message validateRoutes(StateTransaction tx, List<Prefix> networks) {
         if (networks.size() > Limits.MAX_ROUTES) {
-            return "a node forwards to at most " + Limits.MAX_ROUTES + " networks";
+            return Message.of("a node can advertise at most %s routes", Limits.MAX_ROUTES);
         }
         if (new TreeSet<>(networks).size() < networks.size()) {
-            return "a network is named twice";
+            return Message.of("the list of routes contains a duplicate");
         }
         List<Prefix> pools = pools(tx);
         boolean poolAdvertisementAllowed = FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION);
@@ -171,13 +178,13 @@ final class RoutingHandler {
             }
             for (Prefix pool : pools) {
                 if (pool.overlaps(network)) {
-                    return network + " overlaps with the cluster's pool " + pool;
+                    return Message.of("%s overlaps with the cluster's pool %s", network, pool);
                 }
             }
             Address address = network.address();
             if (NON_ROUTABLE_PREFIXES.stream()
                     .anyMatch(nonRoutable -> nonRoutable.isV4() == network.isV4() && nonRoutable.contains(address))) {
-                return network + " is not routed between hosts";
+                return Message.of("%s is not a routable subnet", network);
             }
         }
         return null;
@@ -189,12 +196,12 @@ final class RoutingHandler {
             return NodeHandler.nodeNotFound(command.node());
         }
         if (new TreeSet<>(command.networks()).size() < command.networks().size()) {
-            return HandlerResult.rejected(node.id(), Reason.INVALID, "a network is named twice");
+            return HandlerResult.rejected(node.id(), Reason.INVALID, "the list of routes contains a duplicate");
         }
         if (node.isDevice()) {
             // A device cannot advertise routes, so the operator's approval also advertises them.
-            String error = command.networks().stream().anyMatch(network -> network.length() == 0)
-                    ? "an exit node needs an agent"
+            Message error = command.networks().stream().anyMatch(network -> network.length() == 0)
+                    ? Message.of("a device cannot be an exit node, because it runs no agent")
                     : validateRoutes(tx, command.networks());
             if (error != null) {
                 return HandlerResult.rejected(node.id(), Reason.INVALID, error);
@@ -208,22 +215,27 @@ final class RoutingHandler {
                 return HandlerResult.rejected(
                         node.id(),
                         Reason.INVALID,
-                        network + " is the fabric itself; to have " + node.name()
-                                + " forward there for others: fabric node hub " + node.name());
+                        "%s is an address pool of the cluster, not a subnet route;"
+                                + " to let %s relay traffic for other nodes, run 'fabric node hub %s'",
+                        network,
+                        node.name(),
+                        node.name());
             }
             if (!node.routing().offered().contains(network)) {
                 return HandlerResult.rejected(
                         node.id(),
                         Reason.INVALID,
-                        "node " + node.name() + " does not offer " + network + "; it offers "
-                                + node.routing().offered());
+                        "node %s does not advertise %s; it advertises %s",
+                        node.name(),
+                        network,
+                        node.routing().offered());
             }
             if (network.length() == 0 || node.routing().approved().contains(network)) {
                 // Multiple exit nodes are allowed, because each node selects its own.
                 continue;
             }
             for (Node other : tx.nodes().values()) {
-                String overlap = command.sameSite() != null || other.id().equals(node.id())
+                Message overlap = command.sameSite() != null || other.id().equals(node.id())
                         ? null
                         : checkOverlap(tx, network, other);
                 if (overlap != null) {
@@ -239,20 +251,27 @@ final class RoutingHandler {
             routing = routing.withActiveRoute(network, false);
         }
         tx.updateNode(node.withRouting(routing));
-        return HandlerResult.accepted(node.id(), "routes " + command.networks());
+        return HandlerResult.accepted(node.id(), "routes %s", command.networks());
     }
 
     /** Returns an error message if a route conflicts with another node's approved routes, otherwise null. */
-    private static @Nullable String checkOverlap(StateTransaction tx, Prefix network, Node other) {
+    private static @Nullable Message checkOverlap(StateTransaction tx, Prefix network, Node other) {
         List<Prefix> approved = other.routing().approved();
         if (!FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
-            return approved.contains(network) ? network + " is routed through node " + other.id() + " already" : null;
+            return approved.contains(network)
+                    ? Message.of("%s is already routed through node %s", network, other.id())
+                    : null;
         }
         return approved.stream()
                 .filter(route -> route.length() > 0 && route.overlaps(network))
                 .findFirst()
-                .map(route -> network + " overlaps with " + route + " behind " + other.name()
-                        + "; if both lead to the same machines, approve it with --same-site, else renumber one site")
+                .map(route -> Message.of(
+                        "%s overlaps with %s behind %s;"
+                                + " approve it with --same-site if both lead to the same hosts, otherwise renumber"
+                                          + " one site",
+                        network,
+                        route,
+                        other.name()))
                 .orElse(null);
     }
 
@@ -279,7 +298,7 @@ final class RoutingHandler {
                 || network.length() == 0
                 || !node.routing().approved().contains(network)) {
             return HandlerResult.rejected(
-                    command.node(), Reason.NODE_WRONG_STATE, "this node does not stand by for " + network);
+                    command.node(), Reason.NODE_WRONG_STATE, "the node is not a standby router for %s", network);
         }
         for (Node router : tx.nodes().values()) {
             if (router.routing().approved().contains(network)) {
@@ -287,7 +306,7 @@ final class RoutingHandler {
                         router.routing().withActiveRoute(network, router.id().equals(node.id()))));
             }
         }
-        return HandlerResult.accepted(node.id(), "carries " + network);
+        return HandlerResult.accepted(node.id(), "active router for %s", network);
     }
 
     /** Returns an approved subnet route that overlaps the given pool, or null if there is none. */

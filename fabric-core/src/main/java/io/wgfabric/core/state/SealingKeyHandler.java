@@ -29,13 +29,16 @@ final class SealingKeyHandler {
             return HandlerResult.rejected(
                     subject,
                     Reason.SEALING_OUTDATED,
-                    "the sealing key is of generation " + tx.sealing.generation() + " by now; ask again");
+                    "the sealing key was rotated concurrently and is at generation %s; retry the request",
+                    tx.sealing.generation());
         }
         if (!command.secrets().keySet().equals(tx.secrets.keySet())
                 || !haveValidLengths(command.secrets().values())
                 || !haveValidLengths(command.wrapped().values())) {
             return HandlerResult.rejected(
-                    subject, Reason.INVALID, "a rotation seals every secret of the cluster again, and no other");
+                    subject,
+                    Reason.INVALID,
+                    "a sealing key rotation must re-encrypt exactly the cluster's current secrets");
         }
         TreeMap<NodeId, Node> managers = new TreeMap<>();
         for (Node node : tx.nodes().values()) {
@@ -48,17 +51,20 @@ final class SealingKeyHandler {
                 return HandlerResult.rejected(
                         subject,
                         Reason.SEALING_OUTDATED,
-                        "manager " + manager.name() + " has told no key for it yet; it does once it runs this version");
+                        "manager %s has not published a key for receiving the sealing key; upgrade it to this version",
+                        manager.name());
             }
         }
         if (!command.wrapped().keySet().equals(managers.keySet())) {
             return HandlerResult.rejected(
-                    subject, Reason.SEALING_OUTDATED, "the managers are others by now than the key is for; ask again");
+                    subject,
+                    Reason.SEALING_OUTDATED,
+                    "the set of managers changed during the rotation; retry the request");
         }
         tx.secrets = TreePMap.from(command.secrets());
         tx.sealing = new SealingKeyState(nextGeneration, TreePMap.from(command.wrapped()));
         tx.events.add(new Event.SealingKeyRotated(nextGeneration));
-        return HandlerResult.accepted(subject, "for " + managers.size() + " managers");
+        return HandlerResult.accepted(subject, "for %s managers", managers.size());
     }
 
     /** Returns whether all values are non-null and of a valid length. A decoded command can contain null values. */

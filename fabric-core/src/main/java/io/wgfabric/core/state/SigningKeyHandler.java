@@ -4,6 +4,7 @@ import io.wgfabric.api.Command.RetireSigningKey;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
@@ -52,9 +53,10 @@ public final class SigningKeyHandler {
             return HandlerResult.rejected(
                     subject,
                     Reason.SIGNING_KEY_OUTDATED,
-                    "the rotation from key " + generations.oldest()
-                            + " is not over; see 'fabric key list', and end it with" + " 'fabric key retire "
-                            + command.key().text() + "'");
+                    "the rotation from key %s is still in progress;"
+                            + " see 'fabric key list', and finish it with 'fabric key retire %s'",
+                    generations.oldest(),
+                    command.key().text());
         }
         if (command.generation() != generations.newest() + 1) {
             return outdated(subject, generations);
@@ -63,15 +65,14 @@ public final class SigningKeyHandler {
             return HandlerResult.rejected(
                     subject,
                     Reason.SIGNING_KEY_OUTDATED,
-                    "the authority certifies the key for configurations: while one of the two is rotated the other is"
-                            + " not; see 'fabric key list'");
+                    "the CA and the netmap signing key cannot be rotated at the same time; see 'fabric key list'");
         }
         if (command.sealing() != tx.sealing.generation()) {
             return HandlerResult.rejected(
-                    subject, Reason.SEALING_OUTDATED, "the sealing key was rotated in the meantime; ask again");
+                    subject, Reason.SEALING_OUTDATED, "the sealing key was rotated concurrently; retry the request");
         }
         if (!hasValidLength(command.secret()) || !hasValidLength(command.publicKey())) {
-            return HandlerResult.rejected(subject, Reason.INVALID, "a key has 1 to " + MAX_BYTES + " bytes");
+            return HandlerResult.rejected(subject, Reason.INVALID, "a key must be 1 to %s bytes long", MAX_BYTES);
         }
         boolean isCa = command.key() == SigningKeyType.AUTHORITY;
         Bytes cross = command.cross();
@@ -80,7 +81,10 @@ public final class SigningKeyHandler {
                 ? !hasValidLength(cross) || !hasValidLength(signer)
                 : cross != null || signer != null || command.signerOf() != 0) {
             return HandlerResult.rejected(
-                    subject, Reason.INVALID, "an authority, and nothing else, comes with two certificates more");
+                    subject,
+                    Reason.INVALID,
+                    "the cross-signed and netmap signing certificates are required for a CA and not allowed for"
+                            + " other keys");
         }
         if (isCa
                 && command.signerOf()
@@ -88,7 +92,7 @@ public final class SigningKeyHandler {
             return HandlerResult.rejected(
                     subject,
                     Reason.SIGNING_KEY_OUTDATED,
-                    "the key for configurations was rotated in the meantime; ask again");
+                    "the netmap signing key was rotated concurrently; retry the request");
         }
         if (cross != null && signer != null) {
             tx.publicKeys = tx.publicKeys
@@ -98,7 +102,8 @@ public final class SigningKeyHandler {
         String name = keyName(command.key(), command.generation());
         tx.secrets = tx.secrets.plus(name, command.secret());
         tx.publicKeys = tx.publicKeys.plus(name, command.publicKey());
-        return updateGenerations(tx, command.key(), generations.withNextPublished(tx.time), subject, "known");
+        return updateGenerations(
+                tx, command.key(), generations.withNextPublished(tx.time), subject, Message.of("published"));
     }
 
     static HandlerResult activate(StateTransaction tx, UseSigningKey command) {
@@ -116,7 +121,8 @@ public final class SigningKeyHandler {
                     .plus(signer, requirePublicKey(tx, signerCertificateName(generations.newest())))
                     .minus(signerCertificateName(generations.newest()));
         }
-        return updateGenerations(tx, command.key(), generations.withNextActive(tx.time), subject, "used");
+        return updateGenerations(
+                tx, command.key(), generations.withNextActive(tx.time), subject, Message.of("activated"));
     }
 
     static HandlerResult retire(StateTransaction tx, RetireSigningKey command) {
@@ -133,7 +139,8 @@ public final class SigningKeyHandler {
         // Tokens also pin the CA, so those created before the new CA was activated refer to the one being retired.
         int revokedCount =
                 command.key() == SigningKeyType.CONFIG ? 0 : TokenHandler.revokeCreatedUpTo(tx, generations.since());
-        String detail = "retired" + (revokedCount == 0 ? "" : ", with " + revokedCount + " tokens that rely on it");
+        Message detail = Message.of(
+                revokedCount == 0 ? "retired" : "retired, and revoked %s tokens that depend on it", revokedCount);
         return updateGenerations(tx, command.key(), generations.withOldRetired(tx.time), subject, detail);
     }
 
@@ -158,9 +165,9 @@ public final class SigningKeyHandler {
     }
 
     private static HandlerResult updateGenerations(
-            StateTransaction tx, SigningKeyType key, SigningKeyGenerations generations, String subject, String detail) {
-        tx.signing = tx.signing.plus(key, generations);
-        tx.events.add(new Event.SigningKeyChanged(key, generations));
+            StateTransaction tx, SigningKeyType key, SigningKeyGenerations updated, String subject, Message detail) {
+        tx.signing = tx.signing.plus(key, updated);
+        tx.events.add(new Event.SigningKeyChanged(key, updated));
         return HandlerResult.accepted(subject, detail);
     }
 
@@ -172,8 +179,11 @@ public final class SigningKeyHandler {
         return HandlerResult.rejected(
                 subject,
                 Reason.SIGNING_KEY_OUTDATED,
-                "key " + generations.used() + " is used, " + generations.oldest() + " is the oldest and "
-                        + generations.newest() + " the newest; see 'fabric key list'");
+                "this step does not apply to that key generation (active %s, oldest %s, newest %s);"
+                        + " see 'fabric key list'",
+                generations.used(),
+                generations.oldest(),
+                generations.newest());
     }
 
     private static boolean hasValidLength(@Nullable Bytes value) {

@@ -4,6 +4,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.OperatorId;
@@ -39,6 +40,7 @@ import org.pcollections.TreePSet;
  * single call of {@link FabricStateMachine#apply}.
  */
 final class StateTransaction {
+    private final FabricState initialState;
     final Revision revision;
     final Actor actor;
     final List<Event> events = new ArrayList<>();
@@ -59,6 +61,7 @@ final class StateTransaction {
     TombstoneTable removedNodes;
 
     StateTransaction(FabricState state, Revision revision, Instant time, Actor actor) {
+        initialState = state;
         this.revision = revision;
         this.time = time;
         this.actor = actor;
@@ -89,6 +92,11 @@ final class StateTransaction {
                 requests,
                 audit,
                 routineAudit);
+    }
+
+    /** Renders a status or removal cause in the wording of the feature level before this command. */
+    String render(Message cause) {
+        return FabricStateMachine.render(initialState, cause);
     }
 
     TreePMap<NodeId, Node> nodes() {

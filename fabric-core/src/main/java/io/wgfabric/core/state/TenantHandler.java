@@ -4,6 +4,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
@@ -37,7 +38,7 @@ public final class TenantHandler {
     /** Adds a tenant. A hub is not required yet, but the tenant's nodes cannot reach each other until there is one. */
     static HandlerResult add(StateTransaction tx, InternalCommand.AddTenant command) {
         String tag = command.tag();
-        String error = TokenHandler.validate(Set.of(tag));
+        Message error = TokenHandler.validate(Set.of(tag));
         if (error != null) {
             return HandlerResult.rejected("tenant", Reason.INVALID, error);
         }
@@ -50,13 +51,13 @@ public final class TenantHandler {
         }
         List<AccessRule> rules = new ArrayList<>(rules(cluster));
         if (rules.contains(tenantRule(tag))) {
-            return HandlerResult.accepted(tag, "it has its rule already");
+            return HandlerResult.accepted(tag, "the tenant already exists");
         }
         rules.add(tenantRule(tag));
         AccessPolicy current = cluster.accessPolicy().orElse(new AccessPolicy(null, List.of(), null));
         HandlerResult result = AccessPolicyHandler.set(
                 tx, new Command.SetPolicy(new AccessPolicy(current.groups(), rules, current.tests())));
-        return result.rejection() == null ? HandlerResult.accepted(tag, "policy " + result.detail()) : result;
+        return result.isRejected() ? result : HandlerResult.accepted(tag, "policy %s", result.message());
     }
 
     private static List<AccessRule> rules(Cluster cluster) {

@@ -4,6 +4,7 @@ import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Token;
@@ -27,7 +28,7 @@ final class TokenHandler {
     private TokenHandler() {}
 
     static HandlerResult create(StateTransaction tx, CreateToken command) {
-        String error = validate(command);
+        Message error = validate(command);
         if (error != null) {
             return HandlerResult.rejected(command.token(), Reason.INVALID, error);
         }
@@ -36,14 +37,14 @@ final class TokenHandler {
                 : command.notBefore().truncatedTo(ChronoUnit.SECONDS);
         Instant expires = notBefore.plus(command.ttl());
         if (!expires.isAfter(tx.time)) {
-            return HandlerResult.rejected(command.token(), Reason.INVALID, "the token would have expired already");
+            return HandlerResult.rejected(command.token(), Reason.INVALID, "the token's expiry time is in the past");
         }
         if (tx.tokens.containsKey(command.token())) {
             return HandlerResult.rejected(
-                    command.token(), Reason.TOKEN_EXISTS, "this token id exists; ask for a new one");
+                    command.token(), Reason.TOKEN_EXISTS, "this token ID already exists; create a new token");
         }
         if (command.address() != null) {
-            String addressError = tx.addresses.checkAvailable(command.address(), null, command.token(), tx.time);
+            Message addressError = tx.addresses.checkAvailable(command.address(), null, command.token(), tx.time);
             if (addressError != null) {
                 return HandlerResult.rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
             }
@@ -52,7 +53,8 @@ final class TokenHandler {
             return HandlerResult.rejected(
                     command.token(),
                     Reason.LIMIT_REACHED,
-                    "the cluster has " + Limits.MAX_TOKENS + " tokens that can still admit nodes; revoke some first");
+                    "the cluster has reached its limit of %s tokens; revoke unused tokens first",
+                    Limits.MAX_TOKENS);
         }
         if (command.address() != null) {
             tx.addresses = tx.addresses.holdForToken(command.address(), command.token(), expires);
@@ -77,59 +79,64 @@ final class TokenHandler {
         tx.events.add(new Event.TokenCreated(command.token()));
         return HandlerResult.accepted(
                 command.token(),
-                "role " + command.role().text() + ", uses " + (command.uses() == 0 ? "unlimited" : command.uses())
-                        + ", expires " + expires
-                        + (command.approval() == null ? "" : ", its nodes wait for approval"));
+                "role %s, uses %s, expires %s%s",
+                command.role().text(),
+                command.uses() == 0 ? "unlimited" : command.uses(),
+                expires,
+                command.approval() == null ? "" : Message.of(", approval required"));
     }
 
     /** Returns an error message if the tags are invalid, otherwise null. */
-    static @Nullable String validate(Set<String> tags) {
+    static @Nullable Message validate(Set<String> tags) {
         if (tags.size() > Limits.MAX_TAGS) {
-            return "a token or node has at most " + Limits.MAX_TAGS + " tags";
+            return Message.of("a token or node can have at most %s tags", Limits.MAX_TAGS);
         }
         for (String tag : tags) {
             if (tag.isEmpty()
                     || tag.length() > Limits.MAX_TAG_LENGTH
                     || !tag.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
-                return "a tag is 1 to " + Limits.MAX_TAG_LENGTH + " printable characters without spaces";
+                return Message.of("a tag must be 1 to %s printable characters without spaces", Limits.MAX_TAG_LENGTH);
             }
         }
         return null;
     }
 
-    private static @Nullable String validate(CreateToken command) {
+    private static @Nullable Message validate(CreateToken command) {
         Duration ttl = command.ttl();
         Instant notBefore = command.notBefore();
         if (notBefore != null && (notBefore.isBefore(Instant.EPOCH) || notBefore.isAfter(MAX_NOT_BEFORE))) {
-            return "a token's first moment lies between 1970 and 2200";
+            return Message.of("a token's start time must be between 1970 and 2200");
         }
         if (ttl.compareTo(Limits.MIN_TOKEN_TTL) < 0 || ttl.compareTo(Limits.MAX_TOKEN_TTL) > 0) {
-            return "a token lives between 1 second and " + Limits.MAX_TOKEN_TTL.toDays() + " days";
+            return Message.of("a token's TTL must be between 1 second and %s days", Limits.MAX_TOKEN_TTL.toDays());
         }
         if (command.uses() < 0 || command.uses() > Limits.MAX_TOKEN_USES) {
-            return "a token has 1 to " + Limits.MAX_TOKEN_USES + " uses, or unlimited";
+            return Message.of("a token must allow 1 to %s uses, or unlimited uses", Limits.MAX_TOKEN_USES);
         }
-        String tagError = validate(command.tags());
+        Message tagError = validate(command.tags());
         if (tagError != null) {
             return tagError;
         }
         if (command.approval() != null && command.role() == Role.MGMT) {
-            return "a manager has the cluster's secrets once it has joined, so there is no waiting for approval; give"
-                    + " its token one use and a short life instead";
+            return Message.of(
+                    "a manager token cannot require approval, because a manager receives the cluster's secrets when"
+                            + " it joins; use a single-use token with a short TTL instead");
         }
         if (command.ephemeral() && command.role() == Role.DEVICE) {
-            return "a device sends no heartbeats, so it cannot be ephemeral";
+            return Message.of("a device sends no heartbeats, so it cannot be ephemeral");
         }
         Duration grace = command.grace();
         if (grace != null
                 && (!command.ephemeral()
                         || grace.compareTo(Limits.MIN_EPHEMERAL_GRACE) < 0
                         || grace.compareTo(Limits.MAX_EPHEMERAL_GRACE) > 0)) {
-            return "a grace time is for ephemeral nodes, between " + Limits.MIN_EPHEMERAL_GRACE.toSeconds()
-                    + " seconds and " + Limits.MAX_EPHEMERAL_GRACE.toDays() + " days";
+            return Message.of(
+                    "a grace period applies only to ephemeral nodes and must be between %s seconds and %s days",
+                    Limits.MIN_EPHEMERAL_GRACE.toSeconds(),
+                    Limits.MAX_EPHEMERAL_GRACE.toDays());
         }
         if (command.address() != null && command.uses() != 1) {
-            return "a token with a fixed address admits one node: use --uses 1";
+            return Message.of("a token with a fixed address must be single-use; use --uses 1");
         }
         return null;
     }
@@ -152,10 +159,13 @@ final class TokenHandler {
         Token token = tx.tokens.get(command.token());
         if (token == null) {
             return HandlerResult.rejected(
-                    command.token(), Reason.TOKEN_UNKNOWN, "no token " + command.token() + "; see 'fabric token list'");
+                    command.token(),
+                    Reason.TOKEN_UNKNOWN,
+                    "token %s not found; see 'fabric token list'",
+                    command.token());
         }
         token = markRevoked(tx, token);
-        String cascadeDetail = command.cascade() ? QuarantineHandler.quarantineJoinedNodes(tx, token) : "";
+        Message cascadeDetail = command.cascade() ? QuarantineHandler.quarantineJoinedNodes(tx, token) : Message.of("");
         tx.events.add(new Event.TokenRevoked(token.id()));
         return HandlerResult.accepted(token.id(), cascadeDetail);
     }
@@ -193,28 +203,35 @@ final class TokenHandler {
         Token token = tx.tokens.get(id);
         if (token == null) {
             return HandlerResult.rejected(
-                    id, Reason.TOKEN_UNKNOWN, "this cluster has no token " + id + "; ask its operator for a new one");
+                    id, Reason.TOKEN_UNKNOWN, "token %s not found in this cluster; ask an operator for a new one", id);
         }
         String hint = "; ask for a new one: fabric token create --role " + role.text();
         return switch (token.stateAt(tx.time)) {
-            case REVOKED -> HandlerResult.rejected(id, Reason.TOKEN_REVOKED, "token " + id + " was revoked" + hint);
+            case REVOKED -> HandlerResult.rejected(id, Reason.TOKEN_REVOKED, "token %s was revoked%s", id, hint);
             case EXPIRED ->
-                HandlerResult.rejected(
-                        id, Reason.TOKEN_EXPIRED, "token " + id + " expired at " + token.expires() + hint);
+                HandlerResult.rejected(id, Reason.TOKEN_EXPIRED, "token %s expired at %s%s", id, token.expires(), hint);
             case USED_UP ->
                 HandlerResult.rejected(
-                        id, Reason.TOKEN_USED_UP, "token " + id + " has no uses left of " + token.uses() + hint);
+                        id,
+                        Reason.TOKEN_USED_UP,
+                        "token %s has reached its usage limit of %s%s",
+                        id,
+                        token.uses(),
+                        hint);
             case NOT_YET_VALID ->
                 HandlerResult.rejected(
-                        id, Reason.TOKEN_NOT_YET_VALID, "token " + id + " is valid from " + token.notBefore());
+                        id, Reason.TOKEN_NOT_YET_VALID, "token %s is not valid until %s", id, token.notBefore());
             case VALID ->
                 token.role() == role
                         ? null
                         : HandlerResult.rejected(
                                 id,
                                 Reason.TOKEN_WRONG_ROLE,
-                                "token " + id + " admits a node of role "
-                                        + token.role().text() + ", not " + role.text() + hint);
+                                "token %s is for role %s, not %s%s",
+                                id,
+                                token.role().text(),
+                                role.text(),
+                                hint);
         };
     }
 }

@@ -94,17 +94,19 @@ class PolicyEvaluatorTest {
         for (String invalid : List.of("5432", "tcp/", "tcp/70000", "tcp/9-8", "icmp/8", "sctp/1")) {
             assertThrows(IllegalArgumentException.class, () -> PortRange.parse(invalid), invalid);
         }
-        assertTrue(policy(rule("web", "*")).validationError().orElseThrow().contains("node:web"));
-        assertTrue(policy(rule("internet", "*")).validationError().orElseThrow().contains("nothing comes"));
-        assertTrue(new AccessPolicy(
-                        new TreeMap<>(Map.of("a", selectors("b"), "b", selectors("*"))), List.of(rule("a", "b")), null)
-                .validationError()
-                .orElseThrow()
-                .contains("has a group in it"));
+        assertTrue(validationError(policy(rule("web", "*"))).contains("node:web"));
+        assertTrue(validationError(policy(rule("internet", "*"))).contains("cannot be the source"));
+        AccessPolicy nestedGroups = new AccessPolicy(
+                new TreeMap<>(Map.of("a", selectors("b"), "b", selectors("*"))), List.of(rule("a", "b")), null);
+        assertTrue(validationError(nestedGroups).contains("contains another group"));
         assertEquals(
                 0,
                 new AccessPolicy(new TreeMap<>(Map.of("db", selectors("tag:db"))), List.of(rule("*", "db")), null)
                         .validationError().stream().count());
+    }
+
+    private static String validationError(AccessPolicy policy) {
+        return policy.validationError().orElseThrow().toString();
     }
 
     private static List<String> failures(AccessTest test, AccessRule... rules) {

@@ -132,7 +132,7 @@ class LeaderControllerNodesTest {
         advance(Duration.ofSeconds(1));
         assertFalse(isMember());
         RemovedNode removed = fabric.view().removedNode(NODE).orElseThrow();
-        assertEquals("ephemeral, and away for 300 s", removed.cause());
+        assertEquals("ephemeral node offline for 300 s", removed.cause());
         assertEquals(Actor.system("conductor"), removed.by());
     }
 

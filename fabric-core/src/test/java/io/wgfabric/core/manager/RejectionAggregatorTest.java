@@ -51,7 +51,7 @@ class RejectionAggregatorTest {
 
         assertEquals(1, entries.size());
         assertEquals("192.0.2.7", entries.get(0).actor().from());
-        assertEquals("refused 1000 times: token-expired", entries.get(0).detail());
+        assertEquals("rejected 1000 times: token-expired", entries.get(0).detail());
         assertEquals(0, aggregator.pendingCount());
     }
 

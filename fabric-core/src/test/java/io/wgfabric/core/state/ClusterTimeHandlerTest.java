@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -113,10 +114,11 @@ class ClusterTimeHandlerTest {
                 propose("next", CommandEnvelope.UNKNOWN_TIME, START.plus(Limits.OUTCOME_RETENTION), next));
     }
 
-    /** The wrong timestamps are written at feature level 2, where the proposer's clock is trusted. */
-    @Test
-    void setTimeRepairsTimestampsFromWrongClock() {
-        raiseLevel(2);
+    /** The feature level can rise before the repair, which changes the wording of an expired quarantine's cause. */
+    @ParameterizedTest
+    @CsvSource({"2, 3", "2, 10", "10, 10"})
+    void setTimeRepairsTimestampsFromWrongClock(int initialLevel, int repairLevel) {
+        raiseLevel(initialLevel);
         TokenId earlierToken = machine.token(1, Role.PEER, 9);
         for (int node = 1; node <= 3; node++) {
             machine.join(earlierToken, node).orThrow();
@@ -135,7 +137,9 @@ class ClusterTimeHandlerTest {
         machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(3), "gone")).orThrow();
         assertEquals(Token.State.EXPIRED, stateOf(earlierToken));
 
-        raiseLevel(FeatureLevels.CLUSTER_TIME);
+        if (repairLevel > initialLevel) {
+            raiseLevel(repairLevel);
+        }
         machine.now = START.plusSeconds(60);
         Event.TimeSet event = assertInstanceOf(
                 Event.TimeSet.class,

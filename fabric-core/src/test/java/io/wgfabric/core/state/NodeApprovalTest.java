@@ -53,7 +53,7 @@ class NodeApprovalTest {
         Node node = machine.node(1);
         assertTrue(node.isPending());
         assertEquals(1, node.addresses().size());
-        assertEquals("waits for approval", node.status().cause());
+        assertEquals("pending approval", node.status().cause());
         assertFalse(isInNetmap(1));
         assertEquals(1, machine.token(token).used());
     }

@@ -69,7 +69,7 @@ class RecoverClusterTest {
         assertEquals(3, machine.state.nodes().size());
         assertTrue(String.valueOf(
                         machine.state.addresses().checkAvailable(releasedAddress, null, TokenId.of(77), machine.now))
-                .contains("rests until " + machine.now.plus(Limits.ADDRESS_COOL_DOWN)));
+                .contains("in cool-down until " + machine.now.plus(Limits.ADDRESS_COOL_DOWN)));
     }
 
     @Test

@@ -70,7 +70,7 @@ class StateMachineDeterminismTest {
         checkAudit(first.state);
     }
 
-    private static CommandEnvelope randomEnvelope(Random random, TestStateMachine machine, int i) {
+    static CommandEnvelope randomEnvelope(Random random, TestStateMachine machine, int i) {
         TokenId token = TokenId.of(random.nextInt(12));
         NodeId node = NodeId.of(random.nextInt(90));
         Role role = random.nextInt(8) == 0 ? Role.MGMT : Role.PEER;

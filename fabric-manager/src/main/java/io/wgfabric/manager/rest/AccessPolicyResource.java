@@ -122,7 +122,7 @@ final class AccessPolicyResource {
     private static AccessPolicy parsePolicy(RestExchange exchange) {
         AccessPolicy policy = RouteSupport.parseBody(exchange, AccessPolicy.class);
         policy.validationError().ifPresent(problem -> {
-            throw RouteSupport.invalid(problem);
+            throw RouteSupport.invalid(problem.toString());
         });
         return policy;
     }

@@ -171,7 +171,7 @@ class JoinResourceTest {
                 "the first rejections should be audited individually");
         manager.context.refusals().flush(manager.context.fabric(), "test");
         await().untilAsserted(() -> assertEquals(
-                List.of("refused " + excess + " times: token-used-up"),
+                List.of("rejected " + excess + " times: token-used-up"),
                 auditEntries("record-refusal", "accepted").stream()
                         .map(AuditEntry::detail)
                         .filter(detail -> detail.endsWith("token-used-up"))

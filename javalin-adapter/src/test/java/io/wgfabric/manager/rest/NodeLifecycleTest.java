@@ -101,7 +101,7 @@ class NodeLifecycleTest {
         TestRestClient client = manager.clientFor(node);
         JsonNode row = client.send("GET", "/v1/nodes/" + node.id()).json();
         assertEquals("pending", row.path("status").asString());
-        assertEquals("waits for approval", row.path("cause").asString());
+        assertEquals("pending approval", row.path("cause").asString());
         assertEquals(
                 "token " + node.joinResponse().node().token(), row.path("by").asString());
         assertEquals(200, client.send("POST", "/v1/heartbeat", HEARTBEAT).status());

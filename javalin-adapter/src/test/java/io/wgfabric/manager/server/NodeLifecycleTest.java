@@ -87,7 +87,7 @@ class NodeLifecycleTest {
                 .acceptNetmap(peer.fetchNetmap())
                 .member(peer.id())
                 .isPresent());
-        assertTrue(runCli(1, "node", "approve", "web-1").contains("does not wait for approval"));
+        assertTrue(runCli(1, "node", "approve", "web-1").contains("is not pending approval"));
     }
 
     @Test
@@ -164,6 +164,6 @@ class NodeLifecycleTest {
         assertTrue(runCli(2, "token", "create", "--role", "peer", "--not-before", "tomorrow")
                 .contains("2026-03-01T08:00:00Z"));
         assertTrue(runCli(1, "token", "create", "--role", "mgmt", "--needs-approval")
-                .contains("a manager has the cluster's secrets"));
+                .contains("a manager token cannot require approval"));
     }
 }

@@ -52,7 +52,7 @@ class SingleUseTokenTest {
      */
     private static final int FORGED_JOINS = 20;
 
-    private static final Pattern REJECTION_COUNT = Pattern.compile("refused (\\d+) times: token-malformed");
+    private static final Pattern REJECTION_COUNT = Pattern.compile("rejected (\\d+) times: token-malformed");
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final FabricCluster cluster = FabricCluster.of(MANAGERS, 0)

@@ -57,7 +57,7 @@ final class AcceptanceTest {
         cluster.close();
         assertEquals(List.of(), cluster.leakedResources());
         assertTrue(
-                TestFiles.read(cluster.logDirectory().resolve("p3.log"), 0).contains("has no uses left"),
+                TestFiles.read(cluster.logDirectory().resolve("p3.log"), 0).contains("usage limit"),
                 "log of the rejected peer must be retained");
     }
 

@@ -98,7 +98,7 @@ public final class LabScenarios {
         }
         step("4 Join the peers", () -> recordJoinTimes(fabric.addPeers(peers, token(Role.PEER))));
         step("  Reject invalid join tokens", () -> {
-            expectJoinRejected("an exhausted token", token(Role.PEER), "has no uses left");
+            expectJoinRejected("an exhausted token", token(Role.PEER), "usage limit");
             expectJoinRejected("a token for the wrong role", token(Role.MGMT), "role");
             JsonNode tokenList = fabric.runCliJson("token", "list");
             List<Integer> useCounts =

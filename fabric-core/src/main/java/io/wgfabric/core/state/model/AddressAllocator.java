@@ -1,6 +1,7 @@
 package io.wgfabric.core.state.model;
 
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
@@ -206,13 +207,13 @@ public record AddressAllocator(
     }
 
     /** Returns an error message if the address can never be allocated, otherwise null. */
-    public @Nullable String checkAllocatable(Address address) {
+    public @Nullable Message checkAllocatable(Address address) {
         if (isAllocatable(address)) {
             return null;
         }
         return pools.stream().anyMatch(pool -> pool.prefix().contains(address))
-                ? "address " + address + " is the network's own; choose another"
-                : "address " + address + " lies in no pool of this cluster; see 'fabric ipam list' for the pools";
+                ? Message.of("address %s is the network or broadcast address of its pool; choose another", address)
+                : Message.of("address %s is not in any address pool; see 'fabric ipam list'", address);
     }
 
     /**
@@ -220,30 +221,36 @@ public record AddressAllocator(
      *
      * @param name the name of the node that would get it; null if not yet known
      */
-    public @Nullable String checkAvailable(
+    public @Nullable Message checkAvailable(
             Address address, @Nullable NodeName name, @Nullable TokenId token, Instant now) {
-        String error = checkAllocatable(address);
+        Message error = checkAllocatable(address);
         if (error != null) {
             return error;
         }
         NodeId holder = leases.get(address);
         if (holder != null) {
-            return "address " + address + " belongs to node " + holder + "; choose another";
+            return Message.of("address %s belongs to node %s; choose another", address, holder);
         }
         NodeName owner = reserved.get(address);
         if (owner != null) {
             return name == null || name.equals(owner)
                     ? null
-                    : "address " + address + " is reserved for node " + owner + "; choose another";
+                    : Message.of("address %s is reserved for node %s; choose another", address, owner);
         }
         AddressHold hold = activeHold(address, now);
         if (hold == null || (token != null && token.equals(hold.token()))) {
             return null;
         }
         return hold.token() != null
-                ? "address " + address + " is kept for token " + hold.token() + " until " + hold.until()
-                        + "; choose another"
-                : "address " + address + " rests until " + hold.until() + " since its last node left; choose another";
+                ? Message.of(
+                        "address %s is reserved for token %s until %s; choose another",
+                        address,
+                        hold.token(),
+                        hold.until())
+                : Message.of(
+                        "address %s was recently released and is in cool-down until %s; choose another",
+                        address,
+                        hold.until());
     }
 
     /** Returns the address reserved for the given name and family, or null if there is none. */
