@@ -35,6 +35,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -64,6 +65,7 @@ final class DeviceGateway {
 
     private final NodeDirectory directory;
     private final IdentityStore.Identity identity;
+    private final InstantSource clock;
     private final AtomicReference<@Nullable GatewayKeys> fetched = new AtomicReference<>();
     private volatile Runnable keysListener = () -> {};
     private volatile boolean missingKeys;
@@ -79,9 +81,10 @@ final class DeviceGateway {
 
     private long sequence;
 
-    DeviceGateway(NodeStore store, IdentityStore.Identity identity) {
+    DeviceGateway(NodeStore store, IdentityStore.Identity identity, InstantSource clock) {
         directory = store.files();
         this.identity = identity;
+        this.clock = clock;
         try {
             // The stored keys let a gateway start while no manager is reachable.
             keys = directory.read(NodeFile.GATEWAY_KEYS, GatewayKeys.class);
@@ -138,9 +141,9 @@ final class DeviceGateway {
         });
     }
 
-    private static boolean hasUnreportedHandshake(ActualPeer entry) {
+    private boolean hasUnreportedHandshake(ActualPeer entry) {
         Instant handshake = entry.lastHandshake();
-        return handshake != null && handshake.plus(REPORT_LAG).isAfter(Instant.now());
+        return handshake != null && handshake.plus(REPORT_LAG).isAfter(clock.instant());
     }
 
     /** Reconciles the device interface with the netmap, for the devices whose keys are available. */
@@ -165,7 +168,7 @@ final class DeviceGateway {
             missingKeys = desired.peers().size() < netmap.devices().size() || currentKeys.port() != gateways.port();
             ActualNetwork actual = tunnel(currentKeys).read();
             tunnel(currentKeys)
-                    .apply(Reconciler.reconcile(desired, actual, Instant.now()).changes());
+                    .apply(Reconciler.reconcile(desired, actual, clock.instant()).changes());
             Map<NodeId, ActualPeer> connected = new HashMap<>();
             for (Member device : netmap.devices()) {
                 ActualPeer entry = actual.main().peers().get(device.keys().main());
@@ -307,7 +310,7 @@ final class DeviceGateway {
             reports.add(new DeviceReport(
                     device.getKey(),
                     Objects.requireNonNull(entry.endpoint()),
-                    Duration.between(entry.lastHandshake(), Instant.now()).toMillis(),
+                    Duration.between(entry.lastHandshake(), clock.instant()).toMillis(),
                     entry.receivedBytes(),
                     entry.sentBytes()));
         }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Configures the host around the WireGuard interfaces: the packet filter, IP forwarding, DNS, and exceptions in
  * third-party firewalls that would drop overlay traffic. Confined to the reconcile thread.
  */
-final class HostConfigurator {
+final class HostConfigurator implements ReconcileLoop.Host {
     private static final Logger LOGGER = System.getLogger(HostConfigurator.class.getName());
 
     private final HostSettingsStore settings;
@@ -65,27 +65,23 @@ final class HostConfigurator {
         gatewayExceptions = new FirewallExceptions(interfaces);
     }
 
-    /** Sets the listener that runs when the firewall changes. */
-    void onChange(Runnable listener) {
+    @Override
+    public void onChange(Runnable listener) {
         firewall.onChange(listener);
     }
 
-    /**
-     * Configures the packet filter to allow only the traffic that the access policy permits.
-     *
-     * @return the reason why the policy is not fully enforced, or an empty string if it is
-     */
-    String applyPacketFilter(Netmap netmap, Netmap.Member self) {
+    @Override
+    public String applyPacketFilter(Netmap netmap, Netmap.Member self) {
         return filter.apply(filterScope(netmap, self));
     }
 
-    /** Prevents overlay traffic from leaving through any other interface. */
-    void applyLeakGuard(RouteConfig routeConfig) {
+    @Override
+    public void applyLeakGuard(RouteConfig routeConfig) {
         leakGuard.apply(routeConfig);
     }
 
-    /** @param hostInterfaces whether the interfaces exist on this host, as opposed to inside the application */
-    void reconcile(Netmap netmap, Netmap.Member self, boolean hostInterfaces) throws IOException {
+    @Override
+    public void reconcile(Netmap netmap, Netmap.Member self, boolean hostInterfaces) throws IOException {
         ForwardingConfigurator.Config config = restrictToAdvertised(DesiredNetworkFactory.forwarding(netmap, self));
         forwarding.set(config);
         dns.reconcile(netmap, self, settings.isDnsEnabled());
@@ -96,21 +92,21 @@ final class HostConfigurator {
         }
     }
 
-    /** Updates DNS for a netmap whose node changes affect no other host setting. */
-    void updateNames(Netmap netmap) {
+    @Override
+    public void updateNames(Netmap netmap) {
         dns.updateNames(netmap);
     }
 
-    /** Removes all host configuration after the node has been removed from the cluster. */
-    void clear() {
+    @Override
+    public void clear() {
         forwarding.set(ForwardingConfigurator.Config.NONE);
         filter.apply(null);
         dns.clear();
         gatewayExceptions.apply(List.of(), false);
     }
 
-    /** Stops monitoring the firewall and serving DNS, and leaves the rules in place. */
-    void release() {
+    @Override
+    public void release() {
         firewall.release();
         dns.release();
     }

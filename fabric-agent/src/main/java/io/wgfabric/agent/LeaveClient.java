@@ -16,6 +16,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ProblemType;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 
@@ -53,7 +54,7 @@ public final class LeaveClient {
             WireGuardBackend tunnel =
                     WireGuardBackends.open(interfaceName, store.keyStore().keys().allPublic());
             tunnel.tearDown();
-            Set<Integer> ports = new DeviceGateway(store, identity).tearDown();
+            Set<Integer> ports = new DeviceGateway(store, identity, InstantSource.system()).tearDown();
             NftablesFirewall firewall = new NftablesFirewall();
             Set<String> interfaces = WireGuardBackends.allInterfaces(interfaceName);
             new ForwardingConfigurator(interfaces, store.hostSettings().forwarding(), firewall)

@@ -1,8 +1,8 @@
 package io.wgfabric.agent;
 
+import io.wgfabric.agent.system.AgentClock;
 import java.time.Duration;
 import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -31,6 +31,7 @@ final class ReconcileScheduler {
     /** The lower factor used while other nodes are waiting for pending changes or an unfinished rotation. */
     private static final int URGENT_THROTTLE_FACTOR = 2;
 
+    private final AgentClock clock;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private boolean pending;
@@ -38,8 +39,13 @@ final class ReconcileScheduler {
 
     private Duration pollDelay = MIN_POLL_DELAY;
     private Duration lastPassDuration = Duration.ZERO;
-    private long passStartNanos = System.nanoTime();
+    private long passStartNanos;
     private boolean urgent;
+
+    ReconcileScheduler(AgentClock clock) {
+        this.clock = clock;
+        passStartNanos = clock.nanoTime();
+    }
 
     /** Triggers a pass immediately, after the netmap, a key or a path has changed. */
     void wake() {
@@ -65,15 +71,15 @@ final class ReconcileScheduler {
 
     /** Records the start of a pass. */
     void startPass() {
-        passStartNanos = System.nanoTime();
+        passStartNanos = clock.nanoTime();
         urgent = false;
     }
 
     /** Sleeps during a pass without counting the time toward its duration. */
     void sleep(Duration duration) {
-        long deadline = System.nanoTime() + duration.toNanos();
-        for (long remaining = duration.toNanos(); remaining > 0; remaining = deadline - System.nanoTime()) {
-            LockSupport.parkNanos(remaining);
+        long deadline = clock.nanoTime() + duration.toNanos();
+        for (long remaining = duration.toNanos(); remaining > 0; remaining = deadline - clock.nanoTime()) {
+            clock.park(remaining);
         }
         passStartNanos += duration.toNanos();
     }
@@ -107,18 +113,18 @@ final class ReconcileScheduler {
      * @throws InterruptedException if the thread is being stopped
      */
     void await(Duration requested) throws InterruptedException {
-        Duration elapsed = Duration.ofNanos(System.nanoTime() - passStartNanos);
+        Duration elapsed = Duration.ofNanos(clock.nanoTime() - passStartNanos);
         Duration delay = throttle(requested, elapsed, lastPassDuration, urgent);
         lastPassDuration = elapsed;
-        long deadline = System.nanoTime() + delay.toNanos();
-        long linkDeadline = System.nanoTime() + RETRY_DELAY.toNanos();
+        long deadline = clock.nanoTime() + delay.toNanos();
+        long linkDeadline = clock.nanoTime() + RETRY_DELAY.toNanos();
         lock.lock();
         try {
             long remaining = delay.toNanos();
             while (!pending && remaining > 0) {
-                long unused = changed.awaitNanos(
-                        linkEventPending ? Math.min(remaining, linkDeadline - System.nanoTime()) : remaining);
-                remaining = (linkEventPending && linkDeadline < deadline ? linkDeadline : deadline) - System.nanoTime();
+                clock.await(
+                        changed, linkEventPending ? Math.min(remaining, linkDeadline - clock.nanoTime()) : remaining);
+                remaining = (linkEventPending && linkDeadline < deadline ? linkDeadline : deadline) - clock.nanoTime();
             }
             pending = false;
             linkEventPending = false;

@@ -2,29 +2,16 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
-import io.wgfabric.agent.nat.StunClient;
-import io.wgfabric.agent.nat.StunCodec;
 import io.wgfabric.agent.routing.SubnetReachability;
-import io.wgfabric.agent.system.LogBackoff;
-import io.wgfabric.agent.underlay.EndpointDiscovery;
-import io.wgfabric.agent.underlay.LocalNetworkMonitor;
-import io.wgfabric.agent.underlay.UnderlayAddresses;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.PairReport;
 import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.presence.PresenceTracker;
-import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
 import io.wgfabric.core.wire.Heartbeat;
@@ -33,36 +20,25 @@ import io.wgfabric.core.wire.ProblemType;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.DatagramSocket;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends this node's heartbeats, convergence status, new keys and endpoints to the managers. All requests run on the
- * reporter thread. The reconcile thread calls {@link #report} and {@link #publishKey}, which never block.
+ * Sends this node's status to the managers in heartbeats, and runs the periodic work that accompanies them. All
+ * requests run on the reporter thread; the methods that the reconcile thread calls never block.
  */
 final class StatusReporter {
     private static final Logger LOGGER = System.getLogger(StatusReporter.class.getName());
 
     private static final String HEARTBEAT_PATH = "/v1/heartbeat";
-
-    /** The heartbeat interval while this node's endpoints are still being discovered. */
-    private static final Duration DISCOVERY_INTERVAL = Duration.ofMillis(500);
-
-    /** How long after startup a node uses the discovery interval if no manager has observed its endpoint. */
-    private static final Duration STARTUP_PERIOD = Duration.ofSeconds(10);
 
     /**
      * Every nth heartbeat also goes to a secondary manager, because the watched manager may be compromised and
@@ -90,15 +66,14 @@ final class StatusReporter {
      */
     private static final int DIAGNOSTICS_PERIOD = 12;
 
-    private final IdentityStore.Identity identity;
+    private final NodeId node;
     private final Supplier<String> backend;
     private final ControlClient client;
     private final NetmapReceiver receiver;
     private final CertificateRenewer renewer;
-    private final LocalNetworkMonitor networks;
-    private final RouteConfigFactory routing;
+    private final EndpointPublisher endpoints;
     private final DeviceGateway gateway;
-    private final Supplier<WireGuardKeys> keys;
+    private final KeyRotator rotator;
     private final ScheduledExecutorService executor;
     private final InstantSource clock;
     private final Instant startedAt;
@@ -114,13 +89,9 @@ final class StatusReporter {
     /** The time of the last contact with a manager, or null if there was none. Written only by the reporter thread. */
     private volatile @Nullable Instant lastContact;
 
-    /** Set by the reconcile thread and cleared by the reporter thread. */
-    private final AtomicBoolean publishing = new AtomicBoolean();
-
     /** This field and all that follow are confined to the reporter thread. */
-    private final EndpointDiscovery discovery = new EndpointDiscovery();
-
     private final PeerReportSampler sampler = new PeerReportSampler();
+
     private final HeartbeatSuppressor suppressor = new HeartbeatSuppressor();
 
     /**
@@ -129,45 +100,35 @@ final class StatusReporter {
      */
     private boolean reportPeers = true;
 
-    private @Nullable LogBackoff cloneWarningBackoff;
-
-    /** This host's addresses. Null if they need to be rediscovered, and always on a manager. */
-    private @Nullable List<Address> addresses;
-
     /** The assignment from the last heartbeat response. */
     private HeartbeatResponse.@Nullable MonitoringAssignment duty;
-    /** Whether any manager has observed this node's endpoint over WireGuard. */
-    private boolean observedByManager;
 
     private boolean warnedUnreachable;
     private boolean heartbeatScheduled;
 
     /**
      * @param backend supplies the name of the WireGuard implementation
-     * @param keys supplies the node's current keys
      * @param executor a single-threaded executor; shutting it down stops the reports
      */
     StatusReporter(
-            IdentityStore.Identity identity,
+            NodeId node,
             Supplier<String> backend,
             ControlClient client,
             NetmapReceiver receiver,
             CertificateRenewer renewer,
-            LocalNetworkMonitor networks,
-            RouteConfigFactory routing,
+            EndpointPublisher endpoints,
             DeviceGateway gateway,
-            Supplier<WireGuardKeys> keys,
+            KeyRotator rotator,
             ScheduledExecutorService executor,
             InstantSource clock) {
-        this.identity = identity;
+        this.node = node;
         this.backend = backend;
         this.client = client;
         this.receiver = receiver;
         this.renewer = renewer;
-        this.networks = networks;
-        this.routing = routing;
+        this.endpoints = endpoints;
         this.gateway = gateway;
-        this.keys = keys;
+        this.rotator = rotator;
         this.executor = executor;
         this.clock = clock;
         startedAt = clock.instant();
@@ -219,7 +180,7 @@ final class StatusReporter {
      */
     void onAddressChange() {
         executor.execute(() -> {
-            addresses = null;
+            endpoints.invalidateAddresses();
             client.reconnect();
             receiver.reopen();
             heartbeatNow();
@@ -229,31 +190,6 @@ final class StatusReporter {
     /** @param reason the reason why the access policy is not fully enforced, or empty if it is */
     void setUnfilteredReason(String reason) {
         unfilteredReason = reason;
-    }
-
-    /**
-     * Sends a slot's new public key to the managers, unless a request is already in flight. The caller retries until
-     * the key is published.
-     */
-    void publishKey(InterfaceSlot slot, PublicKey key) {
-        if (publishing.compareAndSet(false, true)) {
-            executor.execute(() -> sendKey(slot, key));
-        }
-    }
-
-    private void sendKey(InterfaceSlot slot, PublicKey key) {
-        try {
-            client.call(
-                    "POST",
-                    "/v1/nodes/" + identity.node() + "/keys",
-                    new ApiRequests.PublishKeyRequest(slot, key),
-                    Void.class,
-                    UUID.randomUUID().toString());
-        } catch (ControlException e) {
-            LOGGER.log(Level.INFO, "Failed to publish the new WireGuard key; retrying: {0}", e.getMessage());
-        } finally {
-            publishing.set(false);
-        }
     }
 
     /** Logs once that no manager is reachable, ignoring brief outages such as a failover. */
@@ -287,23 +223,26 @@ final class StatusReporter {
                 lastContact = clock.instant();
                 return;
             }
-            refreshHostState();
+            endpoints.refreshUnderlay(
+                    receiver.netmap(),
+                    suppressor.isPeriodStart(NETWORK_REFRESH_PERIOD),
+                    suppressor.isPeriodStart(DIAGNOSTICS_PERIOD));
             if (receiver.isQuarantined()) {
                 // Managers reject heartbeats from a quarantined node. The watch stream reports when the quarantine
                 // ends.
                 return;
             }
-            rotateIfKeysMissing();
-            boolean stun = suppressor.isPeriodEnd(DIAGNOSTICS_PERIOD);
+            rotator.rotateIfKeysMissing(receiver.self());
+            boolean stunDue = suppressor.isPeriodEnd(DIAGNOSTICS_PERIOD);
             send();
-            reportEndpoints(stun);
+            boolean discovering = endpoints.publish(receiver.self(), stunDue, this::queryObservedEndpoint);
+            if (discovering) {
+                scheduleHeartbeat(EndpointPublisher.DISCOVERY_INTERVAL);
+            }
             if (gateway.isMissingKeys()) {
-                gateway.setKeys(client.call(
-                        "GET",
-                        "/v1/nodes/" + identity.node() + "/gateway-keys",
-                        null,
-                        GatewayKeys.class,
-                        RESPONSE_TIMEOUT));
+                GatewayKeys keys = client.call(
+                        "GET", "/v1/nodes/" + node + "/gateway-keys", null, GatewayKeys.class, RESPONSE_TIMEOUT);
+                gateway.setKeys(keys);
             }
         } catch (ControlException e) {
             LOGGER.log(Level.DEBUG, "Failed to send a heartbeat: {0}", e.getMessage());
@@ -318,18 +257,6 @@ final class StatusReporter {
         if (duty != null) {
             scheduleHeartbeat(PresenceTracker.FAILOVER_HEARTBEAT_INTERVAL);
         }
-    }
-
-    private void refreshHostState() {
-        Netmap netmap = receiver.netmap();
-        if (netmap != null && (addresses == null || suppressor.isPeriodStart(NETWORK_REFRESH_PERIOD))) {
-            addresses = null;
-            networks.refresh(netmap.pools());
-        }
-        if (netmap != null && suppressor.isPeriodStart(DIAGNOSTICS_PERIOD)) {
-            networks.checkRouteLeaks(netmap, identity.node());
-        }
-        routing.resolve(client.managers());
     }
 
     private void send() {
@@ -412,65 +339,6 @@ final class StatusReporter {
                                 SubnetReachability.unreachable(duty.networks()), gateway.report()));
     }
 
-    /**
-     * Requests a key rotation if the netmap lists keys that this node does not have. This happens after a restore from
-     * a backup with older keys.
-     */
-    private void rotateIfKeysMissing() {
-        Netmap.Member self = receiver.self();
-        if (self != null && DesiredNetworkFactory.isMissingKeys(self, keys.get())) {
-            LOGGER.log(
-                    Level.WARNING,
-                    "Netmap lists WireGuard keys that this node does not have; requesting a key rotation");
-            client.call("POST", "/v1/nodes/" + identity.node() + "/rotate", null, Void.class);
-        }
-    }
-
-    /**
-     * Reports a peer's endpoints if they have changed. A manager's endpoints are reported by its server process.
-     *
-     * @param stun whether to query STUN first
-     */
-    private void reportEndpoints(boolean stun) throws IOException {
-        Netmap.Member self = receiver.self();
-        if (self == null || identity.role() != Role.PEER) {
-            return;
-        }
-        List<Address> localAddresses =
-                addresses == null ? UnderlayAddresses.discover(identity.advertise(), client.managers()) : addresses;
-        addresses = localAddresses;
-        discovery.retain(client.managers());
-        if (stun && !observedByManager) {
-            queryStun(client.managers().get(0));
-        }
-        discovery.nextManagerToQuery(client.managers(), localAddresses).ifPresent(this::queryObservedEndpoint);
-        Optional<NodeEndpoints> update =
-                discovery.pollUpdate(localAddresses, identity.advertise() == null, self.endpoints());
-        if (update.isPresent()) {
-            try {
-                client.call(
-                        "PUT",
-                        "/v1/nodes/" + identity.node() + "/reach",
-                        new ApiRequests.UpdateEndpointsRequest(update.get(), null),
-                        Void.class);
-            } catch (ControlException e) {
-                // This can happen, for example, while some managers cannot parse the request yet.
-                boolean cloned = e.is(ProblemType.NODE_IN_TWO_PLACES);
-                boolean due = cloned && (cloneWarningBackoff == null || cloneWarningBackoff.isDue(System.nanoTime()));
-                cloneWarningBackoff =
-                        due && cloneWarningBackoff == null ? new LogBackoff(System.nanoTime()) : cloneWarningBackoff;
-                LOGGER.log(
-                        due ? Level.WARNING : Level.DEBUG,
-                        "Failed to report the endpoints of this node: {0}",
-                        e.getMessage());
-            }
-        }
-        boolean starting = clock.instant().isBefore(startedAt.plus(STARTUP_PERIOD));
-        if (discovery.hasPendingUpdate(self.endpoints()) || (starting && !discovery.hasObservations())) {
-            scheduleHeartbeat(DISCOVERY_INTERVAL);
-        }
-    }
-
     private void scheduleHeartbeat(Duration delay) {
         if (!heartbeatScheduled) {
             heartbeatScheduled = true;
@@ -486,9 +354,9 @@ final class StatusReporter {
 
     private void queryObservedEndpoint(String manager) {
         try {
-            var unused = handleResponse(
-                    manager,
-                    client.callOnce(manager, "POST", HEARTBEAT_PATH, buildHeartbeat(), String.class, RESPONSE_TIMEOUT));
+            Heartbeat heartbeat = buildHeartbeat();
+            String body = client.callOnce(manager, "POST", HEARTBEAT_PATH, heartbeat, String.class, RESPONSE_TIMEOUT);
+            var unused = handleResponse(manager, body);
         } catch (ControlException e) {
             LOGGER.log(Level.DEBUG, "Failed to query a second manager for the public endpoint: {0}", e.getMessage());
         }
@@ -506,26 +374,7 @@ final class StatusReporter {
                 RecordCodec.readResponse(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
         duty = response.duty();
         gateway.setDialTargets(duty == null ? List.of() : duty.calls());
-        Endpoint observed = response.seen();
-        observedByManager |= observed != null;
-        discovery.observe(manager, observed);
+        endpoints.onObserved(manager, response.seen());
         return Boolean.TRUE.equals(response.rest());
-    }
-
-    /**
-     * Detects a NAT with a STUN request to a manager, which needs no tunnel, so that this node knows to initiate
-     * handshakes. WireGuard's port cannot be shared, so the result assumes that the NAT preserves port numbers, as most
-     * do.
-     */
-    private void queryStun(String manager) {
-        InetSocketAddress server =
-                new InetSocketAddress(manager.substring(0, manager.lastIndexOf(':')), StunCodec.PORT);
-        try (DatagramSocket socket = new DatagramSocket()) {
-            StunClient.query(socket, server, DISCOVERY_INTERVAL)
-                    .ifPresent(observed ->
-                            discovery.observe(manager, new Endpoint(observed.address(), identity.mainPort())));
-        } catch (IOException | IllegalArgumentException e) {
-            LOGGER.log(Level.DEBUG, "STUN request failed: {0}", e.getMessage());
-        }
     }
 }

@@ -1,0 +1,161 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.nat.StunClient;
+import io.wgfabric.agent.nat.StunCodec;
+import io.wgfabric.agent.system.AgentClock;
+import io.wgfabric.agent.system.LogBackoff;
+import io.wgfabric.agent.underlay.EndpointDiscovery;
+import io.wgfabric.agent.underlay.LocalNetworkMonitor;
+import io.wgfabric.agent.underlay.UnderlayAddresses;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.ProblemType;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks this host's underlay addresses, and publishes a peer's endpoints when they change. A manager's endpoints are
+ * published by its server process. Confined to the reporter thread.
+ */
+final class EndpointPublisher {
+    private static final Logger LOGGER = System.getLogger(EndpointPublisher.class.getName());
+
+    /** The heartbeat interval while this node's endpoints are still being discovered. */
+    static final Duration DISCOVERY_INTERVAL = Duration.ofMillis(500);
+
+    /** How long after startup a node uses the discovery interval if no manager has observed its endpoint. */
+    private static final Duration STARTUP_PERIOD = Duration.ofSeconds(10);
+
+    private final IdentityStore.Identity identity;
+    private final ControlClient client;
+    private final LocalNetworkMonitor networks;
+    private final RouteConfigFactory routing;
+    private final AgentClock clock;
+    private final Instant startedAt;
+    private final EndpointDiscovery discovery = new EndpointDiscovery();
+
+    private @Nullable LogBackoff cloneWarningBackoff;
+
+    /** This host's addresses. Null if they need to be rediscovered, and always on a manager. */
+    private @Nullable List<Address> addresses;
+
+    /** Whether any manager has observed this node's endpoint over WireGuard. */
+    private boolean observedByManager;
+
+    EndpointPublisher(
+            IdentityStore.Identity identity,
+            ControlClient client,
+            LocalNetworkMonitor networks,
+            RouteConfigFactory routing,
+            AgentClock clock) {
+        this.identity = identity;
+        this.client = client;
+        this.networks = networks;
+        this.routing = routing;
+        this.clock = clock;
+        startedAt = clock.instant();
+    }
+
+    void invalidateAddresses() {
+        addresses = null;
+    }
+
+    /** Rereads the attached subnets if they are due or the addresses are unknown, and resolves the managers' names. */
+    void refreshUnderlay(@Nullable Netmap netmap, boolean subnetsDue, boolean leakCheckDue) {
+        if (netmap != null && (addresses == null || subnetsDue)) {
+            addresses = null;
+            networks.refresh(netmap.pools());
+        }
+        if (netmap != null && leakCheckDue) {
+            networks.checkRouteLeaks(netmap, identity.node());
+        }
+        routing.resolve(client.managers());
+    }
+
+    /** Records the endpoint from which a manager sees this node's WireGuard packets, or null if it sees none. */
+    void onObserved(String manager, @Nullable Endpoint endpoint) {
+        observedByManager |= endpoint != null;
+        discovery.observe(manager, endpoint);
+    }
+
+    /**
+     * Publishes the endpoints if they have changed.
+     *
+     * @param stunDue whether to query STUN first, if no manager has observed this node
+     * @param queryManager asks the given manager for this node's endpoint and passes it to {@link #onObserved}
+     * @return whether discovery is unfinished and should continue after {@link #DISCOVERY_INTERVAL}
+     */
+    boolean publish(@Nullable Member self, boolean stunDue, Consumer<String> queryManager) throws IOException {
+        if (self == null || identity.role() != Role.PEER) {
+            return false;
+        }
+        List<Address> localAddresses =
+                addresses == null ? UnderlayAddresses.discover(identity.advertise(), client.managers()) : addresses;
+        addresses = localAddresses;
+        discovery.retain(client.managers());
+        if (stunDue && !observedByManager) {
+            queryStun(client.managers().get(0));
+        }
+        discovery.nextManagerToQuery(client.managers(), localAddresses).ifPresent(queryManager);
+        Optional<NodeEndpoints> update =
+                discovery.pollUpdate(localAddresses, identity.advertise() == null, self.endpoints());
+        update.ifPresent(this::send);
+        boolean starting = clock.instant().isBefore(startedAt.plus(STARTUP_PERIOD));
+        return discovery.hasPendingUpdate(self.endpoints()) || (starting && !discovery.hasObservations());
+    }
+
+    private void send(NodeEndpoints endpoints) {
+        try {
+            client.call(
+                    "PUT",
+                    "/v1/nodes/" + identity.node() + "/reach",
+                    new ApiRequests.UpdateEndpointsRequest(endpoints, null),
+                    Void.class);
+        } catch (ControlException e) {
+            // This can happen, for example, while some managers cannot parse the request yet.
+            boolean warn = e.is(ProblemType.NODE_IN_TWO_PLACES)
+                    && (cloneWarningBackoff == null || cloneWarningBackoff.isDue(clock.nanoTime()));
+            if (warn && cloneWarningBackoff == null) {
+                cloneWarningBackoff = new LogBackoff(clock.nanoTime());
+            }
+            LOGGER.log(
+                    warn ? Level.WARNING : Level.DEBUG,
+                    "Failed to report the endpoints of this node: {0}",
+                    e.getMessage());
+        }
+    }
+
+    /**
+     * Detects a NAT with a STUN request to a manager, which needs no tunnel, so that this node knows to initiate
+     * handshakes. WireGuard's port cannot be shared, so the result assumes that the NAT preserves port numbers, as most
+     * do.
+     */
+    private void queryStun(String manager) {
+        InetSocketAddress server =
+                new InetSocketAddress(manager.substring(0, manager.lastIndexOf(':')), StunCodec.PORT);
+        try (DatagramSocket socket = new DatagramSocket()) {
+            StunClient.query(socket, server, DISCOVERY_INTERVAL)
+                    .ifPresent(observed ->
+                            discovery.observe(manager, new Endpoint(observed.address(), identity.mainPort())));
+        } catch (IOException | IllegalArgumentException e) {
+            LOGGER.log(Level.DEBUG, "STUN request failed: {0}", e.getMessage());
+        }
+    }
+}

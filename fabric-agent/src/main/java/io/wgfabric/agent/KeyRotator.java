@@ -1,0 +1,104 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.wire.ApiRequests;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.security.SecureRandom;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs this node's part of a WireGuard key rotation: it generates, persists and publishes the new keys. The
+ * reconcile thread advances the rotation, and all requests run on the reporter thread.
+ */
+final class KeyRotator {
+    private static final Logger LOGGER = System.getLogger(KeyRotator.class.getName());
+
+    private final NodeStore store;
+    private final ControlClient client;
+    private final ScheduledExecutorService executor;
+    private final AtomicBoolean publishing = new AtomicBoolean();
+    private volatile WireGuardKeys keys;
+
+    KeyRotator(NodeStore store, ControlClient client, ScheduledExecutorService executor) throws IOException {
+        this.store = store;
+        this.client = client;
+        this.executor = executor;
+        keys = store.keyStore().keys();
+    }
+
+    /** Returns the current keys. Thread-safe. */
+    WireGuardKeys keys() {
+        return keys;
+    }
+
+    /**
+     * Advances the key rotation by one step. New keys are persisted before use, so that a restarted agent recognizes
+     * every key on its interfaces.
+     */
+    void advance(Member self, ActualNetwork actual) throws IOException {
+        WireGuardKeys updated = keys.advance(self, actual, () -> PrivateKey.generate(new SecureRandom()));
+        if (!updated.equals(keys)) {
+            store.keyStore().saveKeys(updated);
+            keys = updated;
+        }
+    }
+
+    /**
+     * Publishes the next key of the rotating slot, unless a request is in flight. Never blocks. Call it on every pass
+     * that has no changes to apply, which also retries a failed request.
+     */
+    void publishNextKey(Member self, ActualNetwork actual) {
+        for (InterfaceSlot slot : InterfaceSlot.values()) {
+            PrivateKey next = keys.next(slot);
+            boolean rekeying = DesiredNetworkFactory.phase(self) == DesiredNetworkFactory.rekeyPhase(slot);
+            boolean ready = slot == InterfaceSlot.MAIN
+                    || (next != null
+                            && Objects.equals(next.publicKey(), actual.spare().publicKey()));
+            if (rekeying && next != null && ready && publishing.compareAndSet(false, true)) {
+                PublicKey key = next.publicKey();
+                executor.execute(() -> sendKey(self.id(), slot, key));
+            }
+        }
+    }
+
+    private void sendKey(NodeId node, InterfaceSlot slot, PublicKey key) {
+        try {
+            client.call(
+                    "POST",
+                    "/v1/nodes/" + node + "/keys",
+                    new ApiRequests.PublishKeyRequest(slot, key),
+                    Void.class,
+                    UUID.randomUUID().toString());
+        } catch (ControlException e) {
+            LOGGER.log(Level.INFO, "Failed to publish the new WireGuard key; retrying: {0}", e.getMessage());
+        } finally {
+            publishing.set(false);
+        }
+    }
+
+    /**
+     * Requests a key rotation if the netmap lists keys that this node does not have. This happens after a restore from
+     * a backup with older keys.
+     */
+    void rotateIfKeysMissing(@Nullable Member self) {
+        if (self != null && DesiredNetworkFactory.isMissingKeys(self, keys)) {
+            LOGGER.log(
+                    Level.WARNING,
+                    "Netmap lists WireGuard keys that this node does not have; requesting a key rotation");
+            client.call("POST", "/v1/nodes/" + self.id() + "/rotate", null, Void.class);
+        }
+    }
+}

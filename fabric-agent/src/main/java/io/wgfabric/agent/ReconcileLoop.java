@@ -1,0 +1,476 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.agent.ReconcileScope.PeerSubset;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.metrics.PeerStats;
+import io.wgfabric.agent.paths.PathSelector;
+import io.wgfabric.agent.paths.PathSignaler;
+import io.wgfabric.agent.paths.PeerPath;
+import io.wgfabric.agent.paths.PingProber;
+import io.wgfabric.agent.system.AgentClock;
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.underlay.LocalNetworkMonitor;
+import io.wgfabric.agent.underlay.MtuCalculator;
+import io.wgfabric.agent.underlay.RoamingDetector;
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.DesiredNetwork;
+import io.wgfabric.agent.wireguard.HandshakePacer;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.NetworkChange.PeerChange;
+import io.wgfabric.agent.wireguard.ReconcilePlan;
+import io.wgfabric.agent.wireguard.Reconciler;
+import io.wgfabric.agent.wireguard.RouteConfig;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.presence.PresenceTracker;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ScheduledExecutorService;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reconciles the WireGuard interfaces and the host with the netmap. Every pass has four steps: {@link #observe},
+ * {@link #plan}, {@link #apply} and {@link #report}. {@link ReconcileScope} decides whether a pass is full or
+ * incremental, and {@link ReconcileScheduler} decides when it runs.
+ *
+ * <p>Confined to the reconcile thread unless a method states otherwise.
+ */
+final class ReconcileLoop {
+    private static final Logger LOGGER = System.getLogger(ReconcileLoop.class.getName());
+
+    /** The host configuration around the WireGuard interfaces. */
+    interface Host {
+        /** Sets the listener that runs when the firewall changes. */
+        void onChange(Runnable listener);
+
+        /**
+         * Configures the packet filter to allow only the traffic that the access policy permits.
+         *
+         * @return the reason why the policy is not fully enforced, or an empty string if it is
+         */
+        String applyPacketFilter(Netmap netmap, Member self);
+
+        /** Prevents overlay traffic from leaving through any other interface. */
+        void applyLeakGuard(RouteConfig routeConfig);
+
+        /** @param hostInterfaces whether the interfaces exist on this host, as opposed to inside the application */
+        void reconcile(Netmap netmap, Member self, boolean hostInterfaces) throws IOException;
+
+        /** Updates DNS for a netmap whose node changes affect no other host setting. */
+        void updateNames(Netmap netmap);
+
+        /** Removes all host configuration after the node has been removed from the cluster. */
+        void clear();
+
+        /** Stops monitoring the firewall and serving DNS, and leaves the rules in place. */
+        void release();
+    }
+
+    /**
+     * The observed input of one pass.
+     *
+     * @param subset the peers that an incremental pass covers, or null for a full pass
+     */
+    private record Pass(Netmap netmap, Member self, @Nullable PeerSubset subset, ActualNetwork actual, Instant now) {
+        boolean isFull() {
+            return subset == null;
+        }
+    }
+
+    private final NodeStore store;
+    private final IdentityStore.Identity identity;
+    private final ControlClient client;
+    private final NetmapReceiver receiver;
+    private final StatusReporter reporter;
+    private final KeyRotator rotator;
+    private final WireGuardBackend tunnel;
+    private final Host host;
+    private final DeviceGateway gateway;
+    private final LocalNetworkMonitor networks;
+    private final RouteConfigFactory routing;
+    private final ReconcileScheduler scheduler;
+    private final AgentClock clock;
+
+    private final ReconcileScope scope;
+    private final PresharedKeyCache pskCache;
+    private final HandshakePacer handshakes;
+    private final PathSelector paths = new PathSelector();
+    private final PingProber prober = new PingProber();
+    private final PathSignaler signaler = new PathSignaler();
+    private final RoamingDetector roaming = new RoamingDetector();
+
+    private String lastRoutingError = "";
+
+    /** The interface state without peers, or null if the last full pass changed it. */
+    private @Nullable ActualNetwork cachedLinks;
+
+    private volatile @Nullable InterfaceSnapshot snapshot;
+
+    ReconcileLoop(
+            NodeStore store,
+            IdentityStore.Identity identity,
+            ControlClient client,
+            NetmapReceiver receiver,
+            StatusReporter reporter,
+            KeyRotator rotator,
+            WireGuardBackend tunnel,
+            Host host,
+            DeviceGateway gateway,
+            LocalNetworkMonitor networks,
+            RouteConfigFactory routing,
+            ReconcileScheduler scheduler,
+            ScheduledExecutorService reportExecutor,
+            AgentClock clock) {
+        this.store = store;
+        this.identity = identity;
+        this.client = client;
+        this.receiver = receiver;
+        this.reporter = reporter;
+        this.rotator = rotator;
+        this.tunnel = tunnel;
+        this.host = host;
+        this.gateway = gateway;
+        this.networks = networks;
+        this.routing = routing;
+        this.scheduler = scheduler;
+        this.clock = clock;
+        scope = new ReconcileScope(() -> tunnel.counters()
+                .map(packets -> new ReconcileScope.ActivityCounters(
+                        packets, store.hostSettings().settingsVersion())));
+        handshakes = new HandshakePacer(identity.node().text());
+        pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
+    }
+
+    /** Subscribes to the external changes that require a full pass. */
+    void watchForChanges() {
+        tunnel.onChange(this::onLinkChange);
+        host.onChange(this::onLinkChange);
+        gateway.onKeys(this::requestFullPass);
+    }
+
+    /** Triggers a full pass immediately. Thread-safe. */
+    void requestFullPass() {
+        scope.requestFullPass();
+        scheduler.wake();
+    }
+
+    private void onLinkChange() {
+        scope.requestFullPass();
+        scheduler.onLinkChange();
+    }
+
+    /** Returns the interface state that the last full pass observed, or null before the first. Thread-safe. */
+    @Nullable InterfaceSnapshot snapshot() {
+        return snapshot;
+    }
+
+    /** Runs one pass and waits until the next one is due. */
+    void reconcileAndWait() throws InterruptedException {
+        scheduler.startPass();
+        Duration delay = reconcile();
+        Member self = receiver.self();
+        boolean isGateway = self != null && self.isGateway();
+        scheduler.await(isGateway ? ReconcileScheduler.min(delay, PresenceTracker.FAILOVER_HEARTBEAT_INTERVAL) : delay);
+    }
+
+    /** Runs one pass and returns the delay before the next one. A failure is logged and retried. */
+    Duration reconcile() {
+        Netmap netmap = receiver.netmap();
+        try {
+            store.hostSettings().saveQuarantineReason(receiver.quarantineReason());
+            if (receiver.isQuarantined()) {
+                tunnel.tearDown();
+                gateway.tearDown();
+                scope.requestFullPass();
+                return ReconcileScheduler.RESYNC_INTERVAL;
+            }
+            Member self =
+                    netmap == null ? null : netmap.member(identity.node()).orElse(null);
+            if (netmap == null || self == null) {
+                return ReconcileScheduler.RESYNC_INTERVAL;
+            }
+            receiveLeaveSignals(netmap, self);
+            PeerSubset subset = scope.next(netmap, self, paths.unstable(), paths.unconnected(), clock.nanoTime());
+            if (subset != null && subset.idle()) {
+                scope.markConverged(netmap);
+                return scope.untilResync(clock.nanoTime());
+            }
+            Pass pass = observe(netmap, self, subset);
+            DesiredNetwork desired = desiredState(pass);
+            ReconcilePlan plan = plan(pass, desired);
+            apply(pass, desired, plan);
+            boolean progressed = report(pass, plan);
+            return scheduleNext(pass, plan, progressed);
+        } catch (NetworkConfigException | IOException e) {
+            LOGGER.log(Level.ERROR, e.getMessage());
+            return ReconcileScheduler.RETRY_DELAY;
+        } catch (RuntimeException e) {
+            // This is the only thread that reconciles the tunnels, so it must survive a failed pass.
+            LOGGER.log(Level.ERROR, "Failed to reconcile the interfaces; retrying", e);
+            return ReconcileScheduler.RETRY_DELAY;
+        }
+    }
+
+    /** Reads the interfaces and selects the paths to the given peers, or to all peers if the subset is null. */
+    private Pass observe(Netmap netmap, Member self, @Nullable PeerSubset subset) throws IOException {
+        Pass pass = subset == null ? observeAll(netmap, self) : observeSubset(netmap, self, subset);
+        if (pass.isFull()) {
+            InterfaceSnapshot observed = new InterfaceSnapshot(netmap, pass.actual(), pass.now());
+            snapshot = observed;
+            handleRoaming(observed);
+        }
+        return pass;
+    }
+
+    private Pass observeAll(Netmap netmap, Member self) throws IOException {
+        ActualNetwork actual = tunnel.read();
+        rotator.advance(self, actual);
+        pskCache.sync(netmap, self);
+        Instant now = clock.instant();
+        var unused = paths.select(netmap, self, actual, prober::result, now);
+        probeAndSignal(netmap);
+        return new Pass(netmap, self, null, actual, now);
+    }
+
+    /** Returns a full pass instead if the interfaces have changed or the subset's paths affect other peers. */
+    private Pass observeSubset(Netmap netmap, Member self, PeerSubset subset) throws IOException {
+        ActualNetwork cached = cachedLinks;
+        List<Member> targets = subset.reconciled().members();
+        if (cached != null
+                && subset.removed().isEmpty()
+                && !targets.isEmpty()
+                && paths.addNewPeers(netmap, targets, self, clock.instant())) {
+            // Skip the read: userspace WireGuard can only dump all peers at once, and it has no entries for these yet.
+            pskCache.sync(netmap, self);
+            return new Pass(netmap, self, subset, cached, clock.instant());
+        }
+        ActualNetwork actual = tunnel.read(subset.keys(subset.evaluated()));
+        Instant now = clock.instant();
+        if (!actual.main().exists()
+                || actual.spare().exists()
+                || roaming.hasManagerMoved(new InterfaceSnapshot(subset.evaluated(), actual, now).managerAddresses())) {
+            return observeAll(netmap, self);
+        }
+        pskCache.sync(netmap, self);
+        // A relay's allowed IPs include the addresses of the peers that it relays.
+        boolean needsFullPass = subset.removed().stream()
+                .anyMatch(member -> paths.selected().get(member.id()) instanceof PeerPath.Relayed);
+        subset.removed().stream()
+                .map(Member::id)
+                .filter(id -> netmap.member(id).isEmpty())
+                .forEach(paths::remove);
+        needsFullPass |= paths.select(netmap, subset.evaluated(), self, actual, prober::result, now);
+        probeAndSignal(netmap);
+        if (needsFullPass) {
+            ActualNetwork complete = tunnel.read();
+            return new Pass(netmap, self, null, complete, now);
+        }
+        return new Pass(netmap, self, subset, actual, now);
+    }
+
+    private void receiveLeaveSignals(Netmap netmap, Member self) {
+        if (self.addresses().isEmpty()) {
+            return;
+        }
+        Set<Address> senders = signaler.receiveLeaves(self.addresses().get(0));
+        if (!senders.isEmpty()) {
+            netmap.members().stream()
+                    .filter(member -> member.addresses().stream().anyMatch(senders::contains))
+                    .forEach(member -> paths.onPeerLeft(member.id()));
+        }
+    }
+
+    /**
+     * Pings the monitored paths, and signals peers whose direct path was abandoned while their WireGuard entries still
+     * exist.
+     */
+    private void probeAndSignal(Netmap netmap) {
+        prober.probe(netmap, paths.monitored(), paths.suspected());
+        signaler.sendLeave(paths.abandoned().stream()
+                .flatMap(node -> netmap.member(node).stream())
+                .flatMap(member -> member.addresses().stream().limit(1))
+                .toList());
+    }
+
+    /** Refreshes the existing sessions after the address of this host or of a manager has changed. */
+    private void handleRoaming(InterfaceSnapshot observed) {
+        if (roaming.update(networks.addresses(), observed.managerAddresses(), observed.takenAt())) {
+            tunnel.apply(RoamingDetector.resetEndpoints(observed.actual()));
+            reporter.onAddressChange();
+        }
+        if (roaming.isAnnouncing(observed.takenAt())) {
+            signaler.sendAnnounce(observed.connectedPeers());
+        }
+    }
+
+    private DesiredNetwork desiredState(Pass pass) {
+        PeerSubset subset = pass.subset();
+        Member self = pass.self();
+        Netmap netmap = subset == null ? pass.netmap() : subset.reconciled();
+        NodeId exit = pass.isFull() ? routing.loadExitNode(self) : null;
+        int mtu = MtuCalculator.mtu(netmap.mtu(), self.endpoints());
+        DesiredNetworkFactory.LocalContext context = new DesiredNetworkFactory.LocalContext(
+                paths.selected(), paths.hub(), mtu, networks.attached(), exit, pskCache::get);
+        DesiredNetwork desired =
+                networks.restrictToSupported(DesiredNetworkFactory.of(netmap, self, rotator.keys(), context));
+        return pass.isFull() ? handshakes.pace(desired, pass.actual(), pass.now()) : desired;
+    }
+
+    /** Computes the interface changes. An incremental pass changes only peers, because routes depend on all nodes. */
+    private static ReconcilePlan plan(Pass pass, DesiredNetwork desired) {
+        PeerSubset subset = pass.subset();
+        if (subset == null) {
+            return Reconciler.reconcile(desired, pass.actual(), pass.now());
+        }
+        ReconcilePlan plan =
+                Reconciler.reconcile(desired, pass.actual().filterPeers(subset.keys(subset.reconciled())), pass.now());
+        return new ReconcilePlan(
+                plan.changes().stream().filter(PeerChange.class::isInstance).toList(), plan.pendingPeers());
+    }
+
+    /**
+     * Applies a plan. <strong>Security depends on this order.</strong> An incremental pass runs only steps 2 and 4, and
+     * then updates DNS.
+     *
+     * <ol>
+     *   <li>Remove the devices that are no longer allowed, while the packet filter still has rules for them.
+     *   <li>Update the packet filter, so that no packet from a new peer arrives before its rules are in place.
+     *   <li>For a new interface, install the leak guard and the routing rules. It receives packets immediately, and the
+     *       replies would otherwise leave unencrypted.
+     *   <li>Change the interfaces and their peers.
+     *   <li>Update the leak guard and the routing rules even if step 4 failed, or overlay packets would leave
+     *       unencrypted.
+     *   <li>Retry stalled handshakes, add devices, and configure forwarding, DNS and firewall exceptions.
+     * </ol>
+     */
+    private void apply(Pass pass, DesiredNetwork desired, ReconcilePlan plan) throws IOException {
+        Netmap netmap = pass.netmap();
+        Member self = pass.self();
+        ActualNetwork actual = pass.actual();
+        if (pass.isFull()) {
+            if (!plan.changes().isEmpty()) {
+                scheduler.markUrgent();
+            }
+            gateway.removeStalePeers(netmap, self);
+        }
+        String unfilteredReason = host.applyPacketFilter(netmap, self);
+        reporter.setUnfilteredReason(unfilteredReason);
+        if (!pass.isFull()) {
+            tunnel.apply(plan.changes());
+            host.updateNames(netmap);
+            return;
+        }
+        RouteConfig routeConfig = routing.create(netmap, self, desired, networks.physicalNetworks(), client.managers());
+        if (actual.main().publicKey() == null) {
+            applyLeakGuardAndRoutes(routeConfig);
+        }
+        boolean linksUnchanged =
+                !actual.spare().exists() && plan.changes().stream().allMatch(PeerChange.class::isInstance);
+        cachedLinks = linksUnchanged ? actual.filterPeers(Set.of()) : null;
+        scheduler.sleep(paths.untilSwitch(clock.instant()));
+        try {
+            tunnel.apply(plan.changes());
+        } finally {
+            applyLeakGuardAndRoutes(routeConfig);
+        }
+        List<NetworkChange> retries = handshakes.retry(desired, actual, tunnel::read, pass.now());
+        tunnel.apply(retries);
+        gateway.reconcile(netmap, self, desired.mtu(), networks);
+        host.reconcile(netmap, self, networks.hasHostInterface());
+    }
+
+    /** A routing failure is logged once and does not affect the rest of the pass. */
+    private void applyLeakGuardAndRoutes(RouteConfig routeConfig) {
+        host.applyLeakGuard(routeConfig);
+        try {
+            tunnel.applyRouting(routeConfig);
+        } catch (NetworkConfigException e) {
+            String error = String.valueOf(e.getMessage());
+            if (!error.equals(lastRoutingError)) {
+                LOGGER.log(Level.ERROR, error);
+            }
+            lastRoutingError = error;
+        }
+    }
+
+    /** Hands the result to the reporter thread, and returns whether there was progress since the last pass. */
+    private boolean report(Pass pass, ReconcilePlan plan) {
+        Netmap netmap = pass.netmap();
+        boolean full = pass.isFull();
+        ReconcileStatus before = reporter.status();
+        PeerStats stats = full ? PeerStats.of(netmap, paths.selected(), pass.actual(), pass.now()) : before.stats();
+        Instant observedAt = full ? pass.now() : before.observedAt();
+        ReconcileStatus after = before.after(netmap.stateVersion(), plan, stats, observedAt);
+        reporter.report(after, full && netmap.isRotating());
+        if (full && plan.changes().isEmpty()) {
+            rotator.publishNextKey(pass.self(), pass.actual());
+        }
+        return !after.hasSameProgress(before);
+    }
+
+    /** Records whether the pass converged, which allows an incremental pass next, and returns the delay before it. */
+    private Duration scheduleNext(Pass pass, ReconcilePlan plan, boolean progressed) {
+        Netmap netmap = pass.netmap();
+        if (!pass.isFull()) {
+            if (plan.convergesWhenApplied()) {
+                scope.markConverged(netmap);
+            }
+            return ReconcileScheduler.min(paths.nextDelay(), scope.untilResync(clock.nanoTime()));
+        }
+        boolean rotationInProgress = pass.self().rotation() != null && !plan.changes().isEmpty();
+        if (plan.convergesWhenApplied() && !handshakes.isWaiting() && !rotationInProgress) {
+            scheduler.resetBackoff();
+            if (roaming.isAnnouncing(pass.now())) {
+                return ReconcileScheduler.min(RoamingDetector.ANNOUNCE_INTERVAL, paths.nextDelay());
+            }
+            if (!netmap.isRotating()) {
+                scope.markConverged(netmap);
+            }
+            return paths.nextDelay();
+        }
+        if (netmap.isRotating()) {
+            scheduler.markUrgent();
+        }
+        Duration pollDelay = scheduler.nextPollDelay(progressed);
+        return ReconcileScheduler.min(pollDelay, paths.nextDelay());
+    }
+
+    /** Deletes the interfaces, then the rules that protect them, and then a peer's data directory. */
+    void tearDown() {
+        try {
+            tunnel.tearDown();
+            Set<Integer> ports = gateway.tearDown();
+            host.clear();
+            applyLeakGuardAndRoutes(RouteConfig.empty(ports));
+            if (identity.role() == Role.PEER) {
+                store.erase();
+            }
+        } catch (NetworkConfigException | IOException e) {
+            LOGGER.log(Level.ERROR, e.getMessage());
+        }
+    }
+
+    /** Stops the pings and ends the wait for the next pass. Thread-safe. */
+    void stop() {
+        prober.close();
+        scheduler.wake();
+    }
+
+    /** Releases monitors and sockets after the last pass, and leaves the tunnels up. */
+    void release() {
+        tunnel.release();
+        gateway.release();
+        host.release();
+        signaler.close();
+    }
+}

@@ -1,0 +1,255 @@
+package io.wgfabric.agent;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.agent.system.AgentClock;
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.FakeWireGuardBackend;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.agent.wireguard.RouteConfig;
+import io.wgfabric.agent.wireguard.WireGuardBackend;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.core.crypto.CertificateAuthority;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.KeyPairs;
+import io.wgfabric.core.crypto.NodeIdentity;
+import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.netmap.NetmapSigner;
+import io.wgfabric.core.netmap.SignedNetmap;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.Condition;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Drives the agent's reconcile loop on the test thread, with a fake clock, WireGuard backend and host. */
+class ReconcileLoopTest {
+    private static final ClusterId CLUSTER = ClusterId.of(1);
+    private static final NodeId SELF = NodeId.of(1);
+    private static final Instant START = Instant.now();
+    private static final List<String> FIRST_PASS =
+            List.of("packet filter", "leak guard", "routes", "tunnel", "leak guard", "routes", "forwarding");
+
+    private final CertificateAuthority ca = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), START);
+    private final FakeWireGuardBackend wireGuard = new FakeWireGuardBackend();
+    private final List<Member> members = new ArrayList<>();
+    private final List<String> effects = new ArrayList<>();
+    private Duration elapsed = Duration.ZERO;
+    private boolean tunnelFails;
+    private NodeStore store;
+    private Agent agent;
+
+    @BeforeEach
+    void join(@TempDir Path directory) throws IOException {
+        store = new NodeStore(directory);
+        members.add(member(1, store.createKeys()));
+        KeyPair tls = KeyPairs.generateP256();
+        store.completeJoin(
+                new IdentityStore.Identity(CLUSTER, SELF, new NodeName("n1"), Role.PEER, List.of(), null, 1, 2, null),
+                tls.getPrivate(),
+                Certificates.encode(ca.issueNode(tls.getPublic(), new NodeIdentity(CLUSTER, Role.PEER, SELF), START)),
+                TrustBundle.of(ca.certificate()),
+                null);
+        FakeSystem system = new FakeSystem();
+        agent = new Agent(store, List.of("192.0.2.9:7443"), system, system, new FakeClock());
+        addPeer();
+    }
+
+    @AfterEach
+    void close() {
+        agent.close();
+        agent.loop().release();
+    }
+
+    @Test
+    void installsPacketFilterAndLeakGuardBeforeTunnelComesUp() throws InterruptedException {
+        assertEquals(FIRST_PASS, runPass());
+        assertTrue(wireGuard.read().main().up());
+    }
+
+    @Test
+    void incrementalPassUpdatesPacketFilterBeforeAddingPeer() throws IOException, InterruptedException {
+        converge();
+        addPeer();
+
+        assertEquals(List.of("packet filter", "tunnel", "names"), runPass());
+        assertEquals(2, wireGuard.read().main().peers().size());
+    }
+
+    @Test
+    void failedApplyKeepsLeakGuardAndIsRetried() throws InterruptedException {
+        tunnelFails = true;
+        assertEquals(List.of("packet filter", "leak guard", "routes", "tunnel", "leak guard", "routes"), runPass());
+        assertEquals(ReconcileScheduler.RETRY_DELAY, elapsed);
+        assertFalse(wireGuard.read().main().exists());
+        assertEquals(Revision.ZERO, agent.convergedRevision());
+
+        tunnelFails = false;
+        assertEquals(FIRST_PASS, runPass());
+        runPass();
+        assertEquals(new Revision(2), agent.convergedRevision());
+    }
+
+    @Test
+    void idlePassChangesNothing() throws InterruptedException {
+        converge();
+        ActualNetwork before = wireGuard.read();
+        Duration convergedAt = elapsed;
+
+        assertEquals(List.of(), runPass());
+        assertEquals(ReconcileScheduler.RESYNC_INTERVAL, elapsed.minus(convergedAt));
+        assertEquals(List.of("packet filter", "leak guard", "routes", "forwarding"), runPass(), "periodic resync");
+        assertEquals(before, wireGuard.read());
+    }
+
+    /** Runs one pass, waits for the next, and returns the effects in order. */
+    private List<String> runPass() throws InterruptedException {
+        effects.clear();
+        agent.loop().reconcileAndWait();
+        return effects;
+    }
+
+    /** Brings up the tunnel and stops before the wait for the next resync. */
+    private void converge() throws InterruptedException {
+        runPass();
+        wireGuard.handshake(ActualNetwork.MAIN, members.get(1).keys().main(), START);
+        agent.loop().reconcile();
+    }
+
+    /** Gives the agent a signed netmap with one more peer. */
+    private void addPeer() throws IOException {
+        members.add(member(members.size() + 1, WireGuardKeys.generate().publicKeys()));
+        List<Prefix> pools = List.of(Prefix.parse("198.18.0.0/24"));
+        Netmap netmap = new Netmap(CLUSTER, 1, new Revision(members.size()), 1420, pools, members);
+        KeyPair key = KeyPairs.generateEd25519();
+        NetmapSigner signer = new NetmapSigner(
+                key.getPrivate(), ca.issueNetmapSigner(CLUSTER, 1, key.getPublic(), START), ca.certificate());
+        store.netmapFile().save(SignedNetmap.of(signer.sign(netmap)), netmap.stateVersion());
+        agent.restoreNetmap(List.of());
+    }
+
+    private static Member member(int number, NodeKeys keys) {
+        return new Member(
+                NodeId.of(number),
+                new NodeName("n" + number),
+                Role.PEER,
+                List.of(Address.parse("198.18.0." + number)),
+                keys,
+                new NodeEndpoints(List.of(Address.parse("192.0.2." + number)), 51820, 51821),
+                Instant.EPOCH.plusSeconds(number),
+                null,
+                null,
+                null,
+                null);
+    }
+
+    /** A clock that advances instead of waiting. */
+    private final class FakeClock implements AgentClock {
+        @Override
+        public Instant instant() {
+            return START.plus(elapsed);
+        }
+
+        @Override
+        public long nanoTime() {
+            return elapsed.toNanos();
+        }
+
+        @Override
+        public void park(long nanos) {
+            elapsed = elapsed.plusNanos(nanos);
+        }
+
+        @Override
+        public void await(Condition condition, long nanos) {
+            park(nanos);
+        }
+    }
+
+    /** Records the effects on WireGuard and on the host in one list. */
+    private final class FakeSystem implements WireGuardBackend, ReconcileLoop.Host {
+        @Override
+        public ActualNetwork read() {
+            return wireGuard.read();
+        }
+
+        @Override
+        public void apply(List<NetworkChange> changes) {
+            if (!changes.isEmpty()) {
+                effects.add("tunnel");
+            }
+            if (tunnelFails) {
+                throw new NetworkConfigException("injected failure");
+            }
+            wireGuard.apply(changes);
+        }
+
+        @Override
+        public void applyRouting(RouteConfig config) {
+            effects.add("routes");
+        }
+
+        @Override
+        public String applyPacketFilter(Netmap netmap, Member self) {
+            effects.add("packet filter");
+            return "";
+        }
+
+        @Override
+        public void applyLeakGuard(RouteConfig config) {
+            effects.add("leak guard");
+        }
+
+        @Override
+        public void reconcile(Netmap netmap, Member self, boolean hostInterfaces) {
+            effects.add("forwarding");
+        }
+
+        @Override
+        public void updateNames(Netmap netmap) {
+            effects.add("names");
+        }
+
+        @Override
+        public void tearDown() {
+            effects.add("tear down");
+        }
+
+        @Override
+        public void clear() {
+            effects.add("clear");
+        }
+
+        @Override
+        public String description() {
+            return wireGuard.description();
+        }
+
+        @Override
+        public void onChange(Runnable listener) {}
+
+        @Override
+        public void release() {}
+    }
+}
