@@ -41,6 +41,7 @@
     <module>fabric-test</module>
     <module>fabric-manager</module>
     <module>javalin-adapter</module>
+    <module>fabric-cli</module>
     <module>simulation</module>
     <module>examples</module>
     <module>scale-tests</module>
@@ -58,6 +59,9 @@
     <!-- The number of parallel test JVMs. Each takes seconds to warm up, so only modules whose tests mostly wait use
          more. -->
     <fabric.test.forks>2</fabric.test.forks>
+    <!-- Fixtures that are compiled with the module's tests. They are shared as sources because a test-jar cannot be
+         resolved in a build with -Dmaven.test.skip. -->
+    <fabric.test.fixtures>${project.basedir}/src/testFixtures</fabric.test.fixtures>
     <!-- The jar's Automatic-Module-Name. -->
     <module.name>io.wgfabric.unpublished</module.name>
     <!-- Only the executable distributions have an SBOM; libraries are described by their POMs. -->
@@ -150,6 +154,11 @@
       </dependency>
       <dependency>
         <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
         <artifactId>simulation</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -222,6 +231,11 @@
         <groupId>io.nayuki</groupId>
         <artifactId>qrcodegen</artifactId>
         <version>${qrcodegen.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.zxing</groupId>
+        <artifactId>core</artifactId>
+        <version>${zxing.version}</version>
       </dependency>
       <dependency>
         <groupId>dnsjava</groupId>
@@ -375,6 +389,14 @@
         <targetPath>META-INF</targetPath>
       </resource>
     </resources>
+    <testResources>
+      <testResource>
+        <directory>src/test/resources</directory>
+      </testResource>
+      <testResource>
+        <directory>${fabric.test.fixtures}/resources</directory>
+      </testResource>
+    </testResources>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -464,6 +486,17 @@
             <arg>-XDstringConcat=inline</arg>
           </compilerArgs>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.build.testSourceDirectory}</root>
+                <root>${fabric.test.fixtures}/java</root>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
@@ -471,6 +504,9 @@
         <version>3.11.0</version>
         <configuration>
           <java>
+            <includes>
+              <include>src/*/java/**/*.java</include>
+            </includes>
             <palantirJavaFormat>
               <version>${palantir-java-format.version}</version>
             </palantirJavaFormat>

@@ -69,6 +69,11 @@
       </dependency>
       <dependency>
         <groupId>io.wgfabric</groupId>
+        <artifactId>fabric-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.wgfabric</groupId>
         <artifactId>simulation</artifactId>
         <version>${project.version}</version>
       </dependency>

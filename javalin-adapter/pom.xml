@@ -11,12 +11,11 @@
 
   <artifactId>javalin-adapter</artifactId>
   <name>WireGuard Fabric Javalin Adapter</name>
-  <description>Serves a manager with Javalin over TLS 1.3 and HTTP/2. Contains the Javalin plugin, the standalone server and the fabric CLI.</description>
+  <description>Serves a manager with Javalin over TLS 1.3 and HTTP/2. Contains the Javalin plugin and the standalone server.</description>
 
   <properties>
     <module.name>io.wgfabric.javalin</module.name>
     <fabric.test.forks>4</fabric.test.forks>
-    <cyclonedx.skip>false</cyclonedx.skip>
   </properties>
 
   <dependencies>
@@ -37,18 +36,9 @@
       <artifactId>jetty-alpn-java-server</artifactId>
     </dependency>
     <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>tools.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-yaml</artifactId>
-    </dependency>
-    <!-- The CLI's logging backend. Embedding applications supply their own. -->
-    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-jdk14</artifactId>
-      <optional>true</optional>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.awaitility</groupId>
@@ -66,19 +56,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>com.microsoft.playwright</groupId>
-      <artifactId>playwright</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.deque.html.axe-core</groupId>
-      <artifactId>playwright</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>com.google.zxing</groupId>
       <artifactId>core</artifactId>
-      <version>${zxing.version}</version>
       <scope>test</scope>
     </dependency>
     <!-- Not on any class path; DeviceConfigWriterTest extracts the Android app's configuration parser from it. -->
@@ -98,47 +77,6 @@
   </dependencies>
 
   <profiles>
-    <!-- Unpacks Keycloak for the tests that are tagged "keycloak". -->
-    <profile>
-      <id>keycloak</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>keycloak</id>
-                <phase>process-test-resources</phase>
-                <goals>
-                  <goal>unpack</goal>
-                </goals>
-                <configuration>
-                  <artifactItems>
-                    <artifactItem>
-                      <groupId>org.keycloak</groupId>
-                      <artifactId>keycloak-quarkus-dist</artifactId>
-                      <version>${keycloak.version}</version>
-                      <type>zip</type>
-                    </artifactItem>
-                  </artifactItems>
-                  <outputDirectory>${project.build.directory}</outputDirectory>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <systemPropertyVariables>
-                <keycloak.home>${project.build.directory}/keycloak-${keycloak.version}</keycloak.home>
-              </systemPropertyVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
     <!-- The native crypto provider for managers, on supported platforms (NativeCrypto). -->
     <profile>
       <id>native-crypto-x86</id>

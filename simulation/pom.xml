@@ -20,7 +20,7 @@
   <dependencies>
     <dependency>
       <groupId>io.wgfabric</groupId>
-      <artifactId>javalin-adapter</artifactId>
+      <artifactId>fabric-cli</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

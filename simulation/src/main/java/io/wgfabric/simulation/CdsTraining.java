@@ -38,6 +38,7 @@ public final class CdsTraining {
             "fabric-agent",
             "fabric-manager",
             "javalin-adapter",
+            "fabric-cli",
             "jose4j",
             "picocli");
 

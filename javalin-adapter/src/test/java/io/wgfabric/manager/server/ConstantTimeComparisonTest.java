@@ -21,8 +21,14 @@ import org.junit.jupiter.api.Test;
  * allowlist.
  */
 class ConstantTimeComparisonTest {
-    private static final List<String> MODULES =
-            List.of("fabric-api", "fabric-core", "fabric-jgroups", "fabric-agent", "fabric-manager", "javalin-adapter");
+    private static final List<String> MODULES = List.of(
+            "fabric-api",
+            "fabric-core",
+            "fabric-jgroups",
+            "fabric-agent",
+            "fabric-manager",
+            "javalin-adapter",
+            "fabric-cli");
 
     /** Matches array comparisons that return at the first difference. */
     private static final Pattern EARLY_EXIT_COMPARISON =

@@ -1,4 +1,4 @@
-package io.wgfabric.javalin.ui;
+package io.wgfabric.webui;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -1,4 +1,4 @@
-package io.wgfabric.javalin.deploy;
+package io.wgfabric.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

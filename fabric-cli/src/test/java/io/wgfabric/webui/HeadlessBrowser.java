@@ -1,4 +1,4 @@
-package io.wgfabric.javalin.ui;
+package io.wgfabric.webui;
 
 import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.BrowserType;

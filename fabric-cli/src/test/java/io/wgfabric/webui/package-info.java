@@ -1,5 +1,5 @@
 /** Browser tests of the web UI against real managers. */
 @NullMarked
-package io.wgfabric.javalin.ui;
+package io.wgfabric.webui;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package io.wgfabric.javalin.ui;
+package io.wgfabric.webui;
 
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.TestCluster;

@@ -1,5 +1,5 @@
 /** Tests for the deployment files in {@code deploy}. */
 @NullMarked
-package io.wgfabric.javalin.deploy;
+package io.wgfabric.deploy;
 
 import org.jspecify.annotations.NullMarked;

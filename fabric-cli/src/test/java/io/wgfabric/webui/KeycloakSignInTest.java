@@ -1,4 +1,4 @@
-package io.wgfabric.javalin.ui;
+package io.wgfabric.webui;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.awaitility.Awaitility.await;

@@ -1,4 +1,4 @@
-package io.wgfabric.javalin.ui;
+package io.wgfabric.webui;
 
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Command;
