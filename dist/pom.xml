@@ -24,14 +24,7 @@
     </dependency>
     <dependency>
       <groupId>io.wgfabric</groupId>
-      <artifactId>simulation</artifactId>
-      <exclusions>
-        <!-- The container lab needs images that can only be built from source. -->
-        <exclusion>
-          <groupId>org.testcontainers</groupId>
-          <artifactId>testcontainers</artifactId>
-        </exclusion>
-      </exclusions>
+      <artifactId>fabric-cli</artifactId>
     </dependency>
   </dependencies>
 

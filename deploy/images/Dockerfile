@@ -23,8 +23,8 @@ COPY collect /build/
 
 # A training run records the classes that a manager with the CLI, and an agent, load at startup.
 FROM jdk AS classes
-COPY kit /build/kit
-RUN java -Xshare:off -XX:DumpLoadedClassList=/build/manager.list -cp '/build/kit/*' io.wgfabric.simulation.CdsTraining \
+COPY manager/lib /build/lib
+RUN java -Xshare:off -XX:DumpLoadedClassList=/build/manager.list -cp '/build/lib/*' io.wgfabric.cli.cds.CdsTraining \
   /build/agent.list
 
 FROM jdk AS manager-java

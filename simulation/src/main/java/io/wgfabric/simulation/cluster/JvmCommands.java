@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.cli.FabricMain;
-import io.wgfabric.simulation.CdsTraining;
+import io.wgfabric.cli.cds.CdsTraining;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LabException;
 import io.wgfabric.simulation.machine.Shell;

@@ -1,4 +1,4 @@
-package io.wgfabric.simulation;
+package io.wgfabric.cli.cds;
 
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.FabricCommand;
@@ -10,7 +10,6 @@ import io.wgfabric.manager.server.InProcessAgentLauncher;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.manager.server.ServerEnvironment;
 import io.wgfabric.manager.storage.ServerSettings;
-import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -21,6 +20,7 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +54,7 @@ public final class CdsTraining {
         try {
             train(directory, args.length == 0 ? null : args[0]);
         } finally {
-            TestFiles.deleteRecursively(directory);
+            deleteRecursively(directory);
         }
         // Some classes are loaded only when tunnels exist, and this process must not create any.
         loadClasses(MODULES, List.of(""));
@@ -90,7 +90,6 @@ public final class CdsTraining {
                     "none",
                     "--data",
                     directory.resolve("p1").toString());
-            runCli("lab", "--peers", "0");
             runCli("--help");
             runCli("tokn");
             if (agentClassList != null) {
@@ -118,6 +117,14 @@ public final class CdsTraining {
         int status = agent.start().waitFor();
         if (status != 0) {
             throw new IOException("agent CDS training exited with status " + status);
+        }
+    }
+
+    private static void deleteRecursively(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.deleteIfExists(file);
+            }
         }
     }
 

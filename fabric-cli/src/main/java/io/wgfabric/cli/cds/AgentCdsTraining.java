@@ -1,4 +1,4 @@
-package io.wgfabric.simulation;
+package io.wgfabric.cli.cds;
 
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.JoinClient;
