@@ -7,7 +7,7 @@
   </formats>
   <files>
     <file>
-      <source>../fabric</source>
+      <source>src/bin/fabric</source>
       <fileMode>0755</fileMode>
     </file>
     <file>

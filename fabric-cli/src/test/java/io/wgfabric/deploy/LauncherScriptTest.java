@@ -1,5 +1,6 @@
 package io.wgfabric.deploy;
 
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests how the {@code fabric} launcher script starts the JVM, using a fake {@code java} that prints its arguments. */
+/** Tests the launcher and its development wrapper, using a fake {@code java} that prints its arguments. */
 @Timeout(60)
 class LauncherScriptTest {
     @TempDir
@@ -23,15 +24,21 @@ class LauncherScriptTest {
 
     @BeforeEach
     void install() throws IOException {
-        Files.copy(Path.of("..", "fabric"), home.resolve("fabric"));
-        Files.createDirectories(home.resolve("lib"));
-        Files.createFile(home.resolve("lib").resolve("one.jar"));
+        installLauncher(home);
         Files.createDirectories(home.resolve("bin"));
         Files.writeString(home.resolve("release"), "JAVA_VERSION=\"17.0.1\"\n");
-        Path java = Files.writeString(
-                home.resolve("bin").resolve("java"),
-                "#!/bin/sh\nall=\"$*\"\necho \"${all##*.FabricMain }, token ${FABRIC_TOKEN-none}\"\n");
+        Path java = Files.writeString(home.resolve("bin").resolve("java"), """
+                #!/bin/sh
+                printf '%s\\n' "$@" >"$0.arguments"
+                all="$*"
+                echo "${all##*.FabricMain }, token ${FABRIC_TOKEN-none}"
+                """);
         Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+
+    private static void installLauncher(Path directory) throws IOException {
+        Files.createFile(Files.createDirectories(directory.resolve("lib")).resolve("one.jar"));
+        Files.copy(Path.of("..", "dist", "src", "bin", "fabric"), directory.resolve("fabric"));
     }
 
     private String launch(String... arguments) throws IOException, InterruptedException {
@@ -58,6 +65,18 @@ class LauncherScriptTest {
         assertEquals("server join --name m2, token abc", launch("server", "join", "--name", "m2", "--token=abc"));
         assertEquals("peer join, token none", launch("peer", "join"));
         assertEquals("token create --role peer, token none", launch("token", "create", "--role", "peer"));
+    }
+
+    @Test
+    void wrapperRunsLastBuildAndNamesItselfAsLauncher() throws Exception {
+        Path wrapper = Files.copy(Path.of("..", "fabric"), home.resolve("fabric"), REPLACE_EXISTING);
+        assertEquals("fabric: no build found, and FABRIC_BUILD=never disables building", launch("status"));
+
+        installLauncher(home.resolve("target/fabric/build-1-1"));
+        Files.writeString(home.resolve("target/fabric/current"), "build-1-1\n");
+        assertEquals("peer join, token abc", launch("peer", "join", "--token", "abc"));
+        assertTrue(Files.readAllLines(home.resolve("bin/java.arguments"))
+                .contains("-Dfabric.launcher=" + wrapper.toRealPath()));
     }
 
     @Test
