@@ -16,7 +16,7 @@
   <properties>
     <module.name>io.wgfabric.cli</module.name>
     <fabric.test.forks>4</fabric.test.forks>
-    <fabric.test.fixtures>${project.basedir}/../javalin-adapter/src/testFixtures</fabric.test.fixtures>
+    <fabric.test.fixtures>${project.basedir}/../fabric-manager/src/testFixtures</fabric.test.fixtures>
     <cyclonedx.skip>false</cyclonedx.skip>
   </properties>
 

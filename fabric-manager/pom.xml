@@ -15,6 +15,7 @@
 
   <properties>
     <module.name>io.wgfabric.manager</module.name>
+    <fabric.test.forks>4</fabric.test.forks>
   </properties>
 
   <dependencies>
@@ -47,6 +48,40 @@
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-jdk14</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-openapi</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.google.zxing</groupId>
+      <artifactId>core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Not on any class path; DeviceConfigWriterTest extracts the Android app's configuration parser from it. -->
+    <dependency>
+      <groupId>com.wireguard.android</groupId>
+      <artifactId>tunnel</artifactId>
+      <version>${android-wireguard.version}</version>
+      <type>aar</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
   </dependencies>
 </project>

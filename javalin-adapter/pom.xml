@@ -16,6 +16,7 @@
   <properties>
     <module.name>io.wgfabric.javalin</module.name>
     <fabric.test.forks>4</fabric.test.forks>
+    <fabric.test.fixtures>${project.basedir}/../fabric-manager/src/testFixtures</fabric.test.fixtures>
   </properties>
 
   <dependencies>
@@ -51,28 +52,9 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-openapi</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>com.google.zxing</groupId>
       <artifactId>core</artifactId>
       <scope>test</scope>
-    </dependency>
-    <!-- Not on any class path; DeviceConfigWriterTest extracts the Android app's configuration parser from it. -->
-    <dependency>
-      <groupId>com.wireguard.android</groupId>
-      <artifactId>tunnel</artifactId>
-      <version>${android-wireguard.version}</version>
-      <type>aar</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
   </dependencies>
 

@@ -30,25 +30,7 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 /** The HTTP server of a standalone manager. It supports only TLS 1.3, and negotiates HTTP/2 or HTTP/1.1 with ALPN. */
 public final class RestServer implements AutoCloseable {
     /** The frontend that starts this server on the address and port in a manager's settings. */
-    public static final HttpFrontend FRONTEND = new HttpFrontend() {
-        @Override
-        public void check(ServerSettings settings) throws IOException {
-            PortChecker.checkApiPort(settings);
-        }
-
-        @Override
-        public AutoCloseable serve(
-                RestService service,
-                ReloadableKeyManager keyManager,
-                X509ExtendedTrustManager trustManager,
-                ServerSettings settings) {
-            return start(
-                    service,
-                    TlsContexts.context(keyManager, trustManager),
-                    InetSocketAddress.createUnresolved(settings.bind(), settings.port()),
-                    ConnectionLimits.DEFAULT);
-        }
-    };
+    public static final HttpFrontend FRONTEND = frontend(ConnectionLimits.DEFAULT);
 
     private static final int MAX_THREADS = 64;
     private static final int MIN_THREADS = 4;
@@ -65,12 +47,30 @@ public final class RestServer implements AutoCloseable {
         this.service = service;
     }
 
-    /**
-     * Starts a server.
-     *
-     * @param address the listen address; port 0 selects a free port
-     */
-    public static RestServer start(
+    /** Returns a frontend like {@link #FRONTEND} with the given limits. */
+    public static HttpFrontend frontend(ConnectionLimits limits) {
+        return new HttpFrontend() {
+            @Override
+            public void check(ServerSettings settings) throws IOException {
+                PortChecker.checkApiPort(settings);
+            }
+
+            @Override
+            public AutoCloseable serve(
+                    RestService service,
+                    ReloadableKeyManager keyManager,
+                    X509ExtendedTrustManager trustManager,
+                    ServerSettings settings) {
+                return start(
+                        service,
+                        TlsContexts.context(keyManager, trustManager),
+                        InetSocketAddress.createUnresolved(settings.bind(), settings.port()),
+                        limits);
+            }
+        };
+    }
+
+    private static RestServer start(
             RestService service, SSLContext tls, InetSocketAddress address, ConnectionLimits limits) {
         ConnectionGuard guard =
                 new ConnectionGuard(new JettyHandler("", service, limits, service::reject), limits, service);
@@ -142,11 +142,6 @@ public final class RestServer implements AutoCloseable {
         connector.setHost(address.getHostString());
         connector.setPort(address.getPort());
         return connector;
-    }
-
-    /** Returns the listening port. */
-    public int port() {
-        return javalin.port();
     }
 
     /** Stops the server. The service is closed first, so that shutdown does not wait for open streams. */

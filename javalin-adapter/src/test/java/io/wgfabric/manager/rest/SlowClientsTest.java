@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.javalin.http.ConnectionLimits;
+import io.wgfabric.javalin.http.RestServer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -61,7 +62,7 @@ class SlowClientsTest {
 
     @BeforeAll
     static void start() {
-        manager = TestManager.start(LIMITS);
+        manager = TestManager.start(RestServer.frontend(LIMITS));
     }
 
     @AfterAll
@@ -272,7 +273,7 @@ class SlowClientsTest {
     @Test
     void rejectsBodiesWhileSourceBufferLimitIsReached() throws Exception {
         int limit = 3;
-        try (TestManager limited = TestManager.start(smallLimits(100, limit))) {
+        try (TestManager limited = TestManager.start(RestServer.frontend(smallLimits(100, limit)))) {
             TestRestClient normal = limited.operatorClient();
             assertEquals(200, normal.send("GET", "/readyz").status());
             RawSocketClient slow = RawSocketClient.http2(limited, NO_SETTINGS);
@@ -297,7 +298,7 @@ class SlowClientsTest {
     @Test
     void evictsOldestUnauthenticatedConnectionAtLimit() throws Exception {
         int limit = 3;
-        try (TestManager limited = TestManager.start(smallLimits(limit, 100))) {
+        try (TestManager limited = TestManager.start(RestServer.frontend(smallLimits(limit, 100)))) {
             // This client is authenticated, so it does not count toward the limit.
             TestRestClient authenticated = limited.operatorClient();
             assertEquals(200, authenticated.send("GET", "/healthz").status());
@@ -324,7 +325,7 @@ class SlowClientsTest {
     /** A peer certificate is limited to its share of connections; beyond that, its oldest is closed. */
     @Test
     void evictsOldestConnectionOfMemberAtLimit() throws Exception {
-        try (TestManager limited = TestManager.start(smallLimits(100, 100))) {
+        try (TestManager limited = TestManager.start(RestServer.frontend(smallLimits(100, 100)))) {
             SSLContext member = limited.join("many").tls();
             TestRestClient operator = limited.operatorClient();
             List<RawSocketClient> connections = new ArrayList<>();
@@ -346,7 +347,7 @@ class SlowClientsTest {
     /** One source must not be able to exhaust memory with occasional unauthenticated requests. */
     @Test
     void closesUnauthenticatedConnectionSoonAfterResponse() throws Exception {
-        try (TestManager limited = TestManager.start(ConnectionLimits.DEFAULT)) {
+        try (TestManager limited = TestManager.start()) {
             TestRestClient authenticated = limited.operatorClient();
             for (int i = 0; i < 3; i++) {
                 assertEquals(

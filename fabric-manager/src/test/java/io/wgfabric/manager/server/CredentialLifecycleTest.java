@@ -23,7 +23,6 @@ import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.OperatorFile;
 import java.io.IOException;
@@ -151,7 +150,7 @@ class CredentialLifecycleTest {
                 .plus(Duration.ofHours(1));
         ServerEnvironment defaults = TestCluster.environment();
         ServerEnvironment futureEnvironment = new ServerEnvironment(
-                RestServer.FRONTEND, defaults.logFactory(), defaults.agentLauncher(), futureClock, defaults.progress());
+                TestFrontend.DEFAULT, defaults.logFactory(), defaults.agentLauncher(), futureClock, defaults.progress());
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer first = cluster.init("m1");
             cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)).close();

@@ -6,7 +6,6 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -83,7 +82,7 @@ public final class TestCluster implements AutoCloseable {
 
     private static ServerEnvironment environment(ReplicatedLogFactory logFactory, InstantSource clock) {
         // With a one-hour lifetime, certificates are renewed within a second of a CA change instead of half a minute.
-        return new ServerEnvironment(RestServer.FRONTEND, logFactory, new FailingAgentLauncher(), clock, line -> {})
+        return new ServerEnvironment(TestFrontend.DEFAULT, logFactory, new FailingAgentLauncher(), clock, line -> {})
                 .withCertificateLifetime(Duration.ofHours(1));
     }
 

@@ -28,8 +28,10 @@ import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.Sealer;
 import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
@@ -45,13 +47,13 @@ import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
-import io.wgfabric.javalin.http.ConnectionLimits;
-import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.auth.PermissiveClientTrustManager;
+import io.wgfabric.manager.server.HttpFrontend;
+import io.wgfabric.manager.server.TestCluster;
+import io.wgfabric.manager.server.TestFrontend;
+import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
@@ -61,8 +63,6 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -71,30 +71,23 @@ final class TestManager implements AutoCloseable {
     private static final int UNLIMITED = 1_000_000;
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    /** Holds strong references to the loggers, which would otherwise be garbage-collected along with their levels. */
-    private static final List<Logger> SILENCED_LOGGERS = List.of(
-            Logger.getLogger("io.javalin"), Logger.getLogger("org.eclipse.jetty"), Logger.getLogger("org.jgroups"));
-
-    static {
-        SILENCED_LOGGERS.forEach(logger -> logger.setLevel(Level.SEVERE));
-    }
-
     final AdjustableClock clock = new AdjustableClock();
     private final Instant startedAt = clock.instant();
     final FaultInjectingLog log = new FaultInjectingLog(new InProcessLog());
     final ManagerContext context;
     final SSLContext managerTls;
     final OperatorCredential operator = OperatorCredential.generate();
-    private final RestServer server;
+    private final ServerSettings settings = TestCluster.settings("m1");
+    private final AutoCloseable server;
 
     /** A node that has joined the cluster, with its credentials. */
     record JoinedNode(NodeId id, String name, KeyPair keyPair, SSLContext tls, JoinResponse joinResponse) {}
 
     private TestManager(AccessLevel access, Duration stallTimeout, int burst) {
-        this(access, stallTimeout, burst, ConnectionLimits.DEFAULT);
+        this(access, stallTimeout, burst, TestFrontend.DEFAULT);
     }
 
-    private TestManager(AccessLevel access, Duration stallTimeout, int burst, ConnectionLimits limits) {
+    private TestManager(AccessLevel access, Duration stallTimeout, int burst, HttpFrontend frontend) {
         ClusterId cluster = ClusterId.of(RANDOM.nextLong());
         NodeId self = NodeId.of(RANDOM.nextLong());
         byte[] sealingKey = Sealer.generateKey();
@@ -146,15 +139,15 @@ final class TestManager implements AutoCloseable {
         X509Certificate certificate = keyring.ca()
                 .issueNode(keyPair.getPublic(), new NodeIdentity(cluster, Role.MGMT, self), clock.instant());
         managerTls = TlsContexts.context(keyPair.getPrivate(), certificate, ca, trust());
-        server = RestServer.start(
+        server = frontend.serve(
                 new RestService(
                         context,
                         stallTimeout,
                         new RateLimiter(() -> 0, burst, AuthFilter.ANONYMOUS_PER_SECOND),
-                        limits.maxAuthenticated()),
-                TlsContexts.context(keyPair.getPrivate(), certificate, ca, new PermissiveClientTrustManager(ca)),
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                limits);
+                        RestService.MAX_STREAMS),
+                new ReloadableKeyManager(keyPair.getPrivate(), certificate, TrustBundle.of(ca)),
+                new PermissiveClientTrustManager(ca),
+                settings);
     }
 
     static TestManager start() {
@@ -175,8 +168,8 @@ final class TestManager implements AutoCloseable {
         return new TestManager(AccessLevel.ADMIN, NetmapBroadcaster.STALL_TIMEOUT, burst);
     }
 
-    static TestManager start(ConnectionLimits limits) {
-        return new TestManager(AccessLevel.ADMIN, NetmapBroadcaster.STALL_TIMEOUT, UNLIMITED, limits);
+    static TestManager start(HttpFrontend frontend) {
+        return new TestManager(AccessLevel.ADMIN, NetmapBroadcaster.STALL_TIMEOUT, UNLIMITED, frontend);
     }
 
     ClusterTrustManager trust() {
@@ -197,7 +190,7 @@ final class TestManager implements AutoCloseable {
     }
 
     int port() {
-        return server.port();
+        return settings.port();
     }
 
     TestRestClient anonymousClient() {
@@ -336,7 +329,11 @@ final class TestManager implements AutoCloseable {
 
     @Override
     public void close() {
-        server.close();
+        try {
+            server.close();
+        } catch (Exception e) {
+            throw new IllegalStateException("cannot stop the HTTP server", e);
+        }
         context.fabric().close();
     }
 }

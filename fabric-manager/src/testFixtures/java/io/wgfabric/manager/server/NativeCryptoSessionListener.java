@@ -4,8 +4,8 @@ import org.junit.platform.launcher.LauncherSession;
 import org.junit.platform.launcher.LauncherSessionListener;
 
 /**
- * Installs the native crypto provider for this module's tests, as {@code fabric server} does. The library and example
- * tests keep the JDK provider, like an application that embeds a manager.
+ * Installs the native crypto provider, as {@code fabric server} does. It is a dependency of javalin-adapter, so the
+ * tests of fabric-manager keep the JDK provider, like an application that embeds a manager.
  */
 public final class NativeCryptoSessionListener implements LauncherSessionListener {
     @Override
