@@ -37,7 +37,7 @@ tests:
       - eval_time: 5m
         alertname: FabricNoLeader
         exp_alerts: []
-  - name: 'FabricOneLossFromStandstill'
+  - name: 'FabricQuorumAtRisk'
     interval: 1m
     input_series:
       - series: 'fabric_raft_voters{instance="m1",job="fabric"}'
@@ -46,14 +46,14 @@ tests:
         values: '3 2 2 2 3 3'
     alert_rule_test:
       - eval_time: 3m
-        alertname: FabricOneLossFromStandstill
+        alertname: FabricQuorumAtRisk
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
               summary: 'Manager m1 will lose quorum if one more manager fails'
               runbook: 'docs/RUNBOOK.md#alert-a-manager-is-down'
       - eval_time: 5m
-        alertname: FabricOneLossFromStandstill
+        alertname: FabricQuorumAtRisk
         exp_alerts: []
   - name: 'FabricElections'
     interval: 1m
@@ -147,101 +147,101 @@ tests:
       - eval_time: 9m
         alertname: FabricNodesOffline
         exp_alerts: []
-  - name: 'FabricNodesOpen'
+  - name: 'FabricNodesUnfiltered'
     interval: 1m
     input_series:
-      - series: 'fabric_nodes_open{instance="m1",job="fabric"}'
+      - series: 'fabric_nodes_unfiltered{instance="m1",job="fabric"}'
         values: '0 2x6 0x6'
     alert_rule_test:
       - eval_time: 7m
-        alertname: FabricNodesOpen
+        alertname: FabricNodesUnfiltered
         exp_alerts:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
               summary: '2 nodes accept traffic that the access policy denies'
               runbook: 'docs/RUNBOOK.md#alert-nodes-are-open'
       - eval_time: 9m
-        alertname: FabricNodesOpen
+        alertname: FabricNodesUnfiltered
         exp_alerts: []
-  - name: 'FabricConfigurationRefused'
+  - name: 'FabricNetmapRejected'
     interval: 1m
     input_series:
-      - series: 'fabric_configuration_refusals_total{instance="m1",job="fabric"}'
+      - series: 'fabric_netmap_rejections_total{instance="m1",job="fabric"}'
         values: '0 0 1 1x20'
     alert_rule_test:
       - eval_time: 3m
-        alertname: FabricConfigurationRefused
+        alertname: FabricNetmapRejected
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
               summary: 'Nodes are rejecting netmaps (reported by m1)'
               runbook: 'docs/RUNBOOK.md#alert-configurations-are-refused-or-differ'
       - eval_time: 14m
-        alertname: FabricConfigurationRefused
+        alertname: FabricNetmapRejected
         exp_alerts: []
-  - name: 'FabricConfigurationDrift'
+  - name: 'FabricNetmapDrift'
     interval: 1m
     input_series:
-      - series: 'fabric_configuration_drifts_total{instance="m1",job="fabric"}'
+      - series: 'fabric_netmap_drifts_total{instance="m1",job="fabric"}'
         values: '0 0 1 1x20'
     alert_rule_test:
       - eval_time: 3m
-        alertname: FabricConfigurationDrift
+        alertname: FabricNetmapDrift
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: critical}
             exp_annotations:
               summary: 'Netmap drift: nodes have a configuration that differs from the cluster state'
               runbook: 'docs/RUNBOOK.md#alert-configurations-are-refused-or-differ'
       - eval_time: 14m
-        alertname: FabricConfigurationDrift
+        alertname: FabricNetmapDrift
         exp_alerts: []
-  - name: 'FabricStrangerAmongManagers'
+  - name: 'FabricUnauthorizedReplication'
     interval: 1m
     input_series:
-      - series: 'fabric_replication_refusals_total{instance="m1",job="fabric"}'
+      - series: 'fabric_replication_rejections_total{instance="m1",job="fabric"}'
         values: '0 0 5 5x20'
     alert_rule_test:
       - eval_time: 3m
-        alertname: FabricStrangerAmongManagers
+        alertname: FabricUnauthorizedReplication
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Manager m1 is dropping replication messages from an unauthorized sender'
               runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
       - eval_time: 14m
-        alertname: FabricStrangerAmongManagers
+        alertname: FabricUnauthorizedReplication
         exp_alerts: []
-  - name: 'FabricJoinsRefused'
+  - name: 'FabricJoinsRejected'
     interval: 1m
     input_series:
-      - series: 'fabric_joins_total{instance="m1",job="fabric",outcome="refused"}'
+      - series: 'fabric_joins_total{instance="m1",job="fabric",outcome="rejected"}'
         values: '0x10 100x20'
     alert_rule_test:
       - eval_time: 12m
-        alertname: FabricJoinsRefused
+        alertname: FabricJoinsRejected
         exp_alerts:
           - exp_labels: {job: fabric, severity: warning}
             exp_annotations:
               summary: '100 joins were rejected in 10 minutes'
               runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
       - eval_time: 23m
-        alertname: FabricJoinsRefused
+        alertname: FabricJoinsRejected
         exp_alerts: []
-  - name: 'FabricConnectionsCut'
+  - name: 'FabricConnectionsDropped'
     interval: 1m
     input_series:
-      - series: 'fabric_connections_cut_total{instance="m1",job="fabric"}'
+      - series: 'fabric_connections_dropped_total{instance="m1",job="fabric"}'
         values: '0 0 500 500x20'
     alert_rule_test:
       - eval_time: 3m
-        alertname: FabricConnectionsCut
+        alertname: FabricConnectionsDropped
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'Manager m1 is closing slow or excess connections'
               runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
       - eval_time: 14m
-        alertname: FabricConnectionsCut
+        alertname: FabricConnectionsDropped
         exp_alerts: []
   - name: 'FabricSlowJoins'
     interval: 1m
@@ -286,7 +286,7 @@ tests:
   - name: 'FabricInternalErrors'
     interval: 1m
     input_series:
-      - series: 'fabric_refusals_total{instance="m1",job="fabric",reason="internal"}'
+      - series: 'fabric_http_rejections_total{instance="m1",job="fabric",reason="internal"}'
         values: '0 0 1 1x20'
     alert_rule_test:
       - eval_time: 3m
@@ -299,35 +299,35 @@ tests:
       - eval_time: 14m
         alertname: FabricInternalErrors
         exp_alerts: []
-  - name: 'FabricClockWrong'
+  - name: 'FabricClockSkew'
     interval: 1m
     input_series:
       - series: 'fabric_clock_offset_seconds{instance="m1",job="fabric"}'
         values: '0 -61x4 0x6'
     alert_rule_test:
       - eval_time: 3m
-        alertname: FabricClockWrong
+        alertname: FabricClockSkew
         exp_alerts:
           - exp_labels: {job: fabric, instance: m1, severity: warning}
             exp_annotations:
               summary: 'The clock of m1 is 1m 1s off from the other managers'
               runbook: 'docs/RUNBOOK.md#alert-a-clock-is-wrong'
       - eval_time: 8m
-        alertname: FabricClockWrong
+        alertname: FabricClockSkew
         exp_alerts: []
-  - name: 'FabricTimeAhead'
+  - name: 'FabricStateTimeSkew'
     interval: 1m
     input_series:
-      - series: 'fabric_time_ahead_seconds{instance="m1",job="fabric"}'
+      - series: 'fabric_state_time_skew_seconds{instance="m1",job="fabric"}'
         values: '0 172800x4 0x6'
     alert_rule_test:
       - eval_time: 3m
-        alertname: FabricTimeAhead
+        alertname: FabricStateTimeSkew
         exp_alerts:
           - exp_labels: {job: fabric, severity: critical}
             exp_annotations:
               summary: 'Cluster time is 2d 0h 0m 0s ahead, so nothing expires'
               runbook: 'docs/RUNBOOK.md#alert-a-clock-is-wrong'
       - eval_time: 8m
-        alertname: FabricTimeAhead
+        alertname: FabricStateTimeSkew
         exp_alerts: []

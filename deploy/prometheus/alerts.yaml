@@ -19,7 +19,7 @@ groups:
           summary: 'The cluster has no leader: writes fail, but existing tunnels are unaffected'
           runbook: 'docs/RUNBOOK.md#alert-nobody-leads'
 
-      - alert: FabricOneLossFromStandstill
+      - alert: FabricQuorumAtRisk
         expr: fabric_raft_voters >= 3 and fabric_raft_voters_connected == floor(fabric_raft_voters / 2) + 1
         for: 1m
         labels: {severity: critical}
@@ -42,7 +42,7 @@ groups:
           summary: 'Manager {{ $labels.instance }} is {{ $value }} Raft log entries behind'
           runbook: 'docs/RUNBOOK.md#alert-a-manager-is-behind'
 
-      - alert: FabricClockWrong
+      - alert: FabricClockSkew
         expr: abs(fabric_clock_offset_seconds) > 5
         for: 1m
         labels: {severity: warning}
@@ -50,8 +50,8 @@ groups:
           summary: 'The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} off from the other managers'
           runbook: 'docs/RUNBOOK.md#alert-a-clock-is-wrong'
 
-      - alert: FabricTimeAhead
-        expr: max by (job) (fabric_time_ahead_seconds) > 5
+      - alert: FabricStateTimeSkew
+        expr: max by (job) (fabric_state_time_skew_seconds) > 5
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -84,44 +84,44 @@ groups:
           summary: '{{ $value | humanizePercentage }} of the nodes are offline'
           runbook: 'docs/RUNBOOK.md#alert-nodes-are-offline'
 
-      - alert: FabricNodesOpen
-        expr: max by (job) (fabric_nodes_open) > 0
+      - alert: FabricNodesUnfiltered
+        expr: max by (job) (fabric_nodes_unfiltered) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $value }} nodes accept traffic that the access policy denies'
           runbook: 'docs/RUNBOOK.md#alert-nodes-are-open'
 
-      - alert: FabricConfigurationRefused
-        expr: increase(fabric_configuration_refusals_total[10m]) > 0
+      - alert: FabricNetmapRejected
+        expr: increase(fabric_netmap_rejections_total[10m]) > 0
         labels: {severity: critical}
         annotations:
           summary: 'Nodes are rejecting netmaps (reported by {{ $labels.instance }})'
           runbook: 'docs/RUNBOOK.md#alert-configurations-are-refused-or-differ'
 
-      - alert: FabricConfigurationDrift
-        expr: increase(fabric_configuration_drifts_total[10m]) > 0
+      - alert: FabricNetmapDrift
+        expr: increase(fabric_netmap_drifts_total[10m]) > 0
         labels: {severity: critical}
         annotations:
           summary: 'Netmap drift: nodes have a configuration that differs from the cluster state'
           runbook: 'docs/RUNBOOK.md#alert-configurations-are-refused-or-differ'
 
-      - alert: FabricStrangerAmongManagers
-        expr: increase(fabric_replication_refusals_total[10m]) > 0
+      - alert: FabricUnauthorizedReplication
+        expr: increase(fabric_replication_rejections_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: 'Manager {{ $labels.instance }} is dropping replication messages from an unauthorized sender'
           runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
 
-      - alert: FabricJoinsRefused
-        expr: sum by (job) (increase(fabric_joins_total{outcome="refused"}[10m])) > 20
+      - alert: FabricJoinsRejected
+        expr: sum by (job) (increase(fabric_joins_total{outcome="rejected"}[10m])) > 20
         labels: {severity: warning}
         annotations:
           summary: '{{ $value | humanize }} joins were rejected in 10 minutes'
           runbook: 'docs/RUNBOOK.md#alert-somebody-is-turned-away'
 
-      - alert: FabricConnectionsCut
-        expr: increase(fabric_connections_cut_total[10m]) > 100
+      - alert: FabricConnectionsDropped
+        expr: increase(fabric_connections_dropped_total[10m]) > 100
         labels: {severity: warning}
         annotations:
           summary: 'Manager {{ $labels.instance }} is closing slow or excess connections'
@@ -146,7 +146,7 @@ groups:
           runbook: 'docs/RUNBOOK.md#alert-managers-are-slow'
 
       - alert: FabricInternalErrors
-        expr: increase(fabric_refusals_total{reason="internal"}[10m]) > 0
+        expr: increase(fabric_http_rejections_total{reason="internal"}[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: 'Manager {{ $labels.instance }} failed a request with an internal error'

@@ -56,23 +56,23 @@ public record NodeMetrics(
                 "Total bytes received from peers over WireGuard",
                 traffic.received());
         appendMetric(out, "sent_bytes_total", COUNTER, "Total bytes sent to peers over WireGuard", traffic.sent());
-        appendMetric(out, "configuration_epoch", GAUGE, "Epoch of the applied netmap", applied.epoch());
+        appendMetric(out, "netmap_epoch", GAUGE, "Epoch of the applied netmap", applied.epoch());
         appendMetric(
                 out,
-                "configuration_revision",
+                "netmap_revision",
                 GAUGE,
                 "Revision of the applied netmap",
                 applied.revision().number());
-        appendTimestamp(out, "configuration", "Unix time at which the latest netmap was received", netmapReceivedAt);
+        appendTimestamp(out, "netmap_received", "Unix time at which the latest netmap was received", netmapReceivedAt);
         appendMetric(
                 out,
-                "configuration_refusals_total",
+                "netmap_rejections_total",
                 COUNTER,
                 "Total netmaps rejected because they failed verification",
                 rejectedNetmaps);
-        appendTimestamp(out, "heard", "Unix time of the last successful contact with a manager", lastContact);
-        appendMetric(out, "streams_total", COUNTER, "Total watch streams opened, including reconnects", streams);
-        appendMetric(out, "rotations_total", COUNTER, "Total WireGuard key rotations", rotations);
+        appendTimestamp(out, "last_contact", "Unix time of the last successful contact with a manager", lastContact);
+        appendMetric(out, "watch_streams_total", COUNTER, "Total watch streams opened, including reconnects", streams);
+        appendMetric(out, "key_rotations_total", COUNTER, "Total WireGuard key rotations", rotations);
         appendTimestamp(
                 out, "certificate_expiry", "Unix time at which the node certificate expires", certificateExpiry);
         return out.toString();
@@ -84,13 +84,13 @@ public record NodeMetrics(
         long direct = stats.reports().stream()
                 .filter(pair -> pair.handshakeSeconds() != null)
                 .count();
-        appendHeader(out, "pairs", GAUGE, "Number of peers by path: direct, relayed, or none (no handshake yet)");
+        appendHeader(out, "peers", GAUGE, "Number of peers by path: direct, relayed, or none (no handshake yet)");
         appendPeerCount(out, "direct", direct);
         appendPeerCount(out, "relayed", relayed);
         appendPeerCount(out, "none", stats.reports().size() - direct - relayed);
         appendMetric(
                 out,
-                "sessions",
+                "active_peers",
                 GAUGE,
                 "Number of peers with a handshake in the last three minutes",
                 stats.livePeers());
@@ -105,7 +105,7 @@ public record NodeMetrics(
     }
 
     private static void appendPeerCount(StringBuilder out, String path, long count) {
-        out.append("fabric_agent_pairs{path=\"")
+        out.append("fabric_agent_peers{path=\"")
                 .append(path)
                 .append("\"} ")
                 .append(count)

@@ -63,20 +63,20 @@ class NodeMetricsTest {
                 Map.ofEntries(
                         Map.entry("info{version=\"0.1.0\",backend=\"kernel 6.1\"}", "1"),
                         Map.entry("quarantined", "0"),
-                        Map.entry("pairs{path=\"direct\"}", "2"),
-                        Map.entry("pairs{path=\"relayed\"}", "1"),
-                        Map.entry("pairs{path=\"none\"}", "1"),
-                        Map.entry("sessions", "2"),
+                        Map.entry("peers{path=\"direct\"}", "2"),
+                        Map.entry("peers{path=\"relayed\"}", "1"),
+                        Map.entry("peers{path=\"none\"}", "1"),
+                        Map.entry("active_peers", "2"),
                         Map.entry("oldest_handshake_timestamp_seconds", "1699999910"),
                         Map.entry("received_bytes_total", "4000000000"),
                         Map.entry("sent_bytes_total", "7"),
-                        Map.entry("configuration_epoch", "2"),
-                        Map.entry("configuration_revision", "9"),
-                        Map.entry("configuration_timestamp_seconds", "1699996400"),
-                        Map.entry("configuration_refusals_total", "1"),
-                        Map.entry("heard_timestamp_seconds", "1699999998"),
-                        Map.entry("streams_total", "5"),
-                        Map.entry("rotations_total", "3"),
+                        Map.entry("netmap_epoch", "2"),
+                        Map.entry("netmap_revision", "9"),
+                        Map.entry("netmap_received_timestamp_seconds", "1699996400"),
+                        Map.entry("netmap_rejections_total", "1"),
+                        Map.entry("last_contact_timestamp_seconds", "1699999998"),
+                        Map.entry("watch_streams_total", "5"),
+                        Map.entry("key_rotations_total", "3"),
                         Map.entry("certificate_expiry_timestamp_seconds", "1700086400")),
                 samples(metrics("kernel 6.1", stats, true)));
     }
@@ -85,8 +85,8 @@ class NodeMetricsTest {
     void omitsAbsentValues() {
         Map<String, String> values = samples(metrics("kernel", PeerStats.NONE, false));
 
-        assertEquals("0", values.get("pairs{path=\"direct\"}"));
-        for (String name : List.of("oldest_handshake", "configuration", "heard")) {
+        assertEquals("0", values.get("peers{path=\"direct\"}"));
+        for (String name : List.of("oldest_handshake", "netmap_received", "last_contact")) {
             assertFalse(values.containsKey(name + "_timestamp_seconds"), name);
         }
     }

@@ -80,7 +80,7 @@ class SecretLeakTest {
     private static final Pattern WIREGUARD_KEY = Pattern.compile("[A-Za-z0-9+/]{43}=");
 
     /** The positive control for metrics. They contain no caller input, so the scan must find a built-in metric. */
-    private static final String METRICS_MARKER = "fabric_refusals_total{reason=\"token-malformed\"}";
+    private static final String METRICS_MARKER = "fabric_http_rejections_total{reason=\"token-malformed\"}";
 
     private static final String HEADERS_END = "\n\n";
 

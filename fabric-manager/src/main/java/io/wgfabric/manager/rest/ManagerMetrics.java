@@ -41,7 +41,7 @@ final class ManagerMetrics implements AutoCloseable {
     private final ManagerContext context;
     private final Timer joinLatency;
     private final Timer fanOut;
-    private final LongAdder admittedJoins = new LongAdder();
+    private final LongAdder acceptedJoins = new LongAdder();
     private final LongAdder rejectedJoins = new LongAdder();
     private final LongAdder droppedConnections = new LongAdder();
     private final Map<String, Counter> rejections = new ConcurrentHashMap<>();
@@ -57,13 +57,13 @@ final class ManagerMetrics implements AutoCloseable {
                 .description("Latency of join requests, including rejected ones")
                 .publishPercentileHistogram()
                 .register(registry);
-        FunctionCounter.builder("fabric.joins", admittedJoins, LongAdder::sum)
+        FunctionCounter.builder("fabric.joins", acceptedJoins, LongAdder::sum)
                 .description("Number of join requests by outcome")
-                .tag("outcome", "admitted")
+                .tag("outcome", "accepted")
                 .register(registry);
         FunctionCounter.builder("fabric.joins", rejectedJoins, LongAdder::sum)
                 .description("Number of join requests by outcome")
-                .tag("outcome", "refused")
+                .tag("outcome", "rejected")
                 .register(registry);
         gauge(
                 "fabric.revision",
@@ -74,25 +74,25 @@ final class ManagerMetrics implements AutoCloseable {
                 "Number of join tokens in the replicated state",
                 c -> c.fabric().view().tokens().size());
         FunctionCounter.builder(
-                        "fabric.replication.refusals",
+                        "fabric.replication.rejections",
                         context,
                         c -> c.fabric().log().rejectedMessageCount())
                 .description("Number of replication messages dropped because the sender was not authorized")
                 .register(registry);
         gauge(
-                "fabric.refusals.waiting",
+                "fabric.audit.rejections.pending",
                 "Number of distinct rejection kinds not yet written to the audit log",
                 c -> c.refusals().pendingCount());
         FunctionCounter.builder(
-                        "fabric.configuration.drifts", context, c -> c.drift().count())
+                        "fabric.netmap.drifts", context, c -> c.drift().count())
                 .description("Number of times a node's netmap stayed out of date for too long")
                 .register(registry);
         FunctionCounter.builder(
-                        "fabric.configuration.refusals", context, c -> c.drift().rejectedCount())
+                        "fabric.netmap.rejections", context, c -> c.drift().rejectedCount())
                 .description("Number of netmaps that nodes reported to this manager as rejected")
                 .register(registry);
         FunctionCounter.builder(
-                        "fabric.configuration.signatures",
+                        "fabric.netmap.signatures",
                         context,
                         c -> c.keyring().signer().signatureCount())
                 .description("Number of netmaps and deltas that this manager signed with the active key")
@@ -102,7 +102,7 @@ final class ManagerMetrics implements AutoCloseable {
                 "Seconds by which this manager's clock is ahead of the other managers' clocks",
                 c -> c.fabric().clock().skew().map(StatusResource::toSeconds).orElse(0.0));
         gauge(
-                "fabric.time.ahead.seconds",
+                "fabric.state.time.skew.seconds",
                 "Seconds by which the time in the cluster state is ahead of the managers' clocks",
                 c -> {
                     Instant clusterTime = c.fabric().clock().clusterTime().orElse(null);
@@ -110,7 +110,7 @@ final class ManagerMetrics implements AutoCloseable {
                             StatusResource.stateTimeSkew(c.fabric().view(), clusterTime));
                 });
         gauge(
-                "fabric.nodes.open",
+                "fabric.nodes.unfiltered",
                 "Number of nodes that do not enforce the access policy",
                 c -> c.fabric().view().cluster().flatMap(Cluster::accessPolicy).isEmpty()
                         ? 0
@@ -147,15 +147,15 @@ final class ManagerMetrics implements AutoCloseable {
                 "Size of the latest Raft snapshot on this manager's disk",
                 c -> c.fabric().log().snapshotBytes());
         context.fabric().log().setMetricsListener(new RaftLogMetrics(registry));
-        fanOut = Timer.builder("fabric.fan.out")
+        fanOut = Timer.builder("fabric.netmap.delivery")
                 .description("Time from publishing a netmap update until it is fully sent to a node")
                 .serviceLevelObjectives(BUCKETS)
                 .register(registry);
         Problem.slugs().forEach(this::rejectionCounter);
-        Gauge.builder("fabric.watchers", watchers::getAsInt)
+        Gauge.builder("fabric.watch.streams", watchers::getAsInt)
                 .description("Number of open watch streams")
                 .register(registry);
-        FunctionCounter.builder("fabric.connections.cut", droppedConnections, LongAdder::sum)
+        FunctionCounter.builder("fabric.connections.dropped", droppedConnections, LongAdder::sum)
                 .description("Number of connections closed for exceeding a timeout or connection limit")
                 .register(registry);
         for (String status :
@@ -192,12 +192,12 @@ final class ManagerMetrics implements AutoCloseable {
 
     void recordJoin(@Nullable Throwable failure, long nanos) {
         joinLatency.record(nanos, TimeUnit.NANOSECONDS);
-        (failure == null ? admittedJoins : rejectedJoins).increment();
+        (failure == null ? acceptedJoins : rejectedJoins).increment();
     }
 
     /** @param count supplies the number of unauthenticated connections */
     void registerUnauthenticatedGauge(IntSupplier count) {
-        Gauge.builder("fabric.connections.new", count::getAsInt)
+        Gauge.builder("fabric.connections.unauthenticated", count::getAsInt)
                 .description("Number of open unauthenticated connections")
                 .register(registry);
     }
@@ -238,7 +238,7 @@ final class ManagerMetrics implements AutoCloseable {
     private Counter rejectionCounter(String slug) {
         return rejections.computeIfAbsent(
                 slug,
-                key -> Counter.builder("fabric.refusals")
+                key -> Counter.builder("fabric.http.rejections")
                         .description("Number of rejected requests by reason")
                         .tag("reason", key)
                         .register(registry));

@@ -36,7 +36,7 @@ final class RaftLogMetrics implements LogMetricsListener {
                 .register(registry);
         commits = timer(
                 registry,
-                "fabric.raft.decision",
+                "fabric.raft.commit.latency",
                 "Time until a command is committed by a quorum and applied on this manager");
     }
 

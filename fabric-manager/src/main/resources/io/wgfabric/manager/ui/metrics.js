@@ -31,21 +31,21 @@ export function mount(container) {
       const busiest = [...routes].filter(([route]) => !route.includes(" /ui/")).sort((a, b) => b[1].count - a[1].count).slice(0, 12);
       render(container,
         summaryCards([
-          ["Watch streams", total("fabric_watchers")],
+          ["Watch streams", total("fabric_watch_streams")],
           ["Joins", total("fabric_joins_total")],
           ["Raft term", total("fabric_raft_term")],
           ["Commit index", total("fabric_raft_commit_index")],
           ["Applied index", total("fabric_raft_applied_index")],
           ["Connected voters", total("fabric_raft_voters_connected")],
-          ["Dropped connections", total("fabric_connections_cut_total")],
-          ["Drift events", total("fabric_configuration_drifts_total")],
+          ["Dropped connections", total("fabric_connections_dropped_total")],
+          ["Drift events", total("fabric_netmap_drifts_total")],
         ]),
         el("h2", {}, "Requests"),
         table("Busiest API routes since this manager started", ["Route", "Requests", "Mean latency"],
           busiest.map(([route, { count, sum }]) => [route, String(count), `${((1000 * sum) / count).toFixed(1)} ms`]), "No requests yet."),
         el("h2", {}, "Rejected requests"),
         table("Requests rejected by this manager, by reason", ["Reason", "Count"],
-          samplesOf("fabric_refusals_total").map((sample) => [sample.labels.get("reason"), String(sample.value)]), "No rejected requests."));
+          samplesOf("fabric_http_rejections_total").map((sample) => [sample.labels.get("reason"), String(sample.value)]), "No rejected requests."));
     },
   };
 }

@@ -43,7 +43,7 @@ class AccessPolicyResourceTest {
             manager.submit(new Command.SetPolicy(new AccessPolicy(
                     null, List.of(new AccessRule(List.of(Selector.ANY), List.of(Selector.INTERNET), null)), null)));
             assertTrue(unfiltered(admin).contains("nft is not installed"), unfiltered(admin));
-            assertTrue(manager.operatorClient().send("GET", "/metrics").body().contains("fabric_nodes_open 1.0"));
+            assertTrue(manager.operatorClient().send("GET", "/metrics").body().contains("fabric_nodes_unfiltered 1.0"));
             TestResponse explanation = admin.send("GET", "/v1/policy/explain?from=web-1&to=web-1&port=tcp/22");
             assertTrue(
                     explanation.body().contains("does not enforce the policy: nft is not installed"),

@@ -48,7 +48,7 @@ class RateLimitTest {
             assertTrue(manager.operatorClient()
                     .send("GET", "/metrics")
                     .body()
-                    .contains("fabric_refusals_total{reason=\"rate-limited\"}"));
+                    .contains("fabric_http_rejections_total{reason=\"rate-limited\"}"));
         }
     }
 

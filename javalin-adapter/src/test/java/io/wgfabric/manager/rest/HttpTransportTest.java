@@ -128,12 +128,12 @@ class HttpTransportTest {
             "fabric_raft_term",
             "fabric_raft_leader",
             "fabric_raft_commit_index",
-            "fabric_joins_total{outcome=\"admitted\"}",
+            "fabric_joins_total{outcome=\"accepted\"}",
             "fabric_join_seconds_bucket",
-            "fabric_refusals_total{reason=\"invalid\"}",
-            "fabric_replication_refusals_total",
-            "fabric_refusals_waiting",
-            "fabric_watchers",
+            "fabric_http_rejections_total{reason=\"invalid\"}",
+            "fabric_replication_rejections_total",
+            "fabric_audit_rejections_pending",
+            "fabric_watch_streams",
             "jvm_memory_used_bytes"
         }) {
             assertTrue(metrics.contains(name), "metric " + name + " is missing");

@@ -107,7 +107,7 @@ class PromtoolTest {
                 // This metric appears last, once a manager has received a heartbeat from the node.
                 await().atMost(Duration.ofSeconds(60))
                         .until(() -> Files.exists(metricsFile)
-                                && Files.readString(metricsFile).contains("fabric_agent_heard"));
+                                && Files.readString(metricsFile).contains("fabric_agent_last_contact"));
                 promtool(metricsFile, "check", "metrics");
             }
             assertFalse(Files.exists(metricsFile), "agent should delete its metrics file when it stops");

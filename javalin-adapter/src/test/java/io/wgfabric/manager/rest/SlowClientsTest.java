@@ -227,7 +227,7 @@ class SlowClientsTest {
 
     /** Returns the number of unauthenticated connections according to the server's metrics. */
     private static int unauthenticatedConnections(TestRestClient operator) throws Exception {
-        String name = "fabric_connections_new ";
+        String name = "fabric_connections_unauthenticated ";
         return operator.send("GET", "/metrics")
                 .body()
                 .lines()

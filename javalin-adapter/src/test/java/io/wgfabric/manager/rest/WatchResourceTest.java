@@ -151,7 +151,7 @@ class WatchResourceTest {
     private int streamCount() throws Exception {
         String metrics = manager.operatorClient().send("GET", "/metrics").body();
         return metrics.lines()
-                .filter(line -> line.startsWith("fabric_watchers "))
+                .filter(line -> line.startsWith("fabric_watch_streams "))
                 .mapToInt(line -> (int) Double.parseDouble(line.split(" ", -1)[1]))
                 .sum();
     }
