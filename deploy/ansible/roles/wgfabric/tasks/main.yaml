@@ -55,7 +55,7 @@
   register: wgfabric_bootstrap
   ansible.builtin.command:
     argv: >-
-      {{ ['fabric', 'server', 'init', '--then-exit', '--name', wgfabric_name, '--advertise', wgfabric_own_address] + wgfabric_init_options }}
+      {{ ['fabric', 'server', 'init', '--setup-only', '--name', wgfabric_name, '--advertise', wgfabric_own_address] + wgfabric_init_options }}
     creates: /var/lib/fabric/settings.json
 
 - name: Start the unit (a new node waits for its token)

@@ -46,7 +46,7 @@ public final class ExitNodeSelector {
             throw new IOException("a node cannot be its own exit node");
         }
         if (!DesiredNetworkFactory.isExitNode(exit)) {
-            throw new IOException("node " + exit.name() + " is not an exit node; run 'fabric peer offer 0.0.0.0/0,::/0'"
+            throw new IOException("node " + exit.name() + " is not an exit node; run 'fabric peer advertise-routes 0.0.0.0/0,::/0'"
                     + " on it, then approve the routes with 'fabric node routes'");
         }
         boolean hub = netmap.member(self).map(Member::isHub).orElse(false);

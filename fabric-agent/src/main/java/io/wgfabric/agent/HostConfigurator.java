@@ -153,7 +153,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
                                     ? "between other nodes"
                                     : "to " + requested.localSubnets())
                             + ", but this host advertises only " + settings.advertisedRoutes()
-                            + " and forwards nothing else; use 'fabric peer offer' to advertise more routes");
+                            + " and forwards nothing else; use 'fabric peer advertise-routes' to advertise more routes");
         }
         lastRestricted = allowed.equals(requested) ? null : requested;
         return allowed;

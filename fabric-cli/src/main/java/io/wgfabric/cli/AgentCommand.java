@@ -140,7 +140,7 @@ abstract class AgentCommand implements Callable<Integer> {
         private @Nullable Integer sparePort;
 
         @Mixin
-        private ThenExitOption exitOption = new ThenExitOption();
+        private SetupOnlyOption setupOnly = new SetupOnlyOption();
 
         @Override
         void readOptions(FastArgParser parser) {
@@ -175,7 +175,7 @@ abstract class AgentCommand implements Callable<Integer> {
             PrintWriter out = nodeOptions.out();
             out.print(joinMessage(response));
             out.flush();
-            return exitOption.isEnabled()
+            return setupOnly.isEnabled()
                     ? 0
                     : agentOptions.runAgent(store, List.of(), response.node().ephemeral(), out);
         }

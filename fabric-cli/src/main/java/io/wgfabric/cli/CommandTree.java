@@ -26,7 +26,8 @@ final class CommandTree {
      * Adds the subcommand named by the first argument. If none matches, adds stubs with only names and descriptions,
      * which suffice for help and suggestions.
      */
-    static void add(CommandLine parent, List<String> args) {
+    static void add(CommandLine parent, List<String> arguments) {
+        List<String> args = LegacyNames.translate(parent.getCommandSpec(), arguments);
         for (Class<?> child : children(parent, false)) {
             if (!args.isEmpty() && names(child).contains(args.get(0))) {
                 add(add(parent, child), args.subList(1, args.size()));
@@ -48,6 +49,7 @@ final class CommandTree {
     private static CommandLine add(CommandLine parent, Class<?> child) {
         CommandLine commandLine = new CommandLine(child);
         parent.addSubcommand(commandLine);
+        LegacyNames.install(commandLine.getCommandSpec());
         return commandLine;
     }
 

@@ -186,7 +186,7 @@ final class PeerCommand {
                 out.append(
                         exit.carries().isEmpty()
                                 ? " is unreachable: internet traffic is blocked until"
-                                        + " it recovers or you run 'fabric peer exit off'\n"
+                                        + " it recovers or you run 'fabric peer exit-node off'\n"
                                 : " routes "
                                         + exit.carries().stream()
                                                 .map(Prefix::toString)
@@ -227,16 +227,16 @@ final class PeerCommand {
     }
 
     @Command(
-            name = "offer",
+            name = "advertise-routes",
             description = "Advertise subnet routes, or advertise this node as an exit node or hub. Takes effect"
                     + " once an operator approves it with 'fabric node routes' or 'fabric node hub'.",
             footerHeading = "%nExamples:%n",
             footer = {
-                "  fabric peer offer 192.168.7.0/24",
-                "  fabric peer offer 0.0.0.0/0,::/0           act as an exit node",
-                "  fabric peer offer 192.168.7.0/24,hub       act as a subnet router and a hub",
-                "  fabric peer offer 10.1.0.0/16 --withdraw   withdraw all other routes",
-                "  fabric peer offer none",
+                "  fabric peer advertise-routes 192.168.7.0/24",
+                "  fabric peer advertise-routes 0.0.0.0/0,::/0           act as an exit node",
+                "  fabric peer advertise-routes 192.168.7.0/24,hub       also act as a hub",
+                "  fabric peer advertise-routes 10.1.0.0/16 --withdraw   withdraw other routes",
+                "  fabric peer advertise-routes none",
             })
     static final class AdvertiseCommand implements Callable<Integer> {
         @Mixin
@@ -318,11 +318,11 @@ final class PeerCommand {
     }
 
     @Command(
-            name = "exit",
+            name = "exit-node",
             description = "Use an exit node as the default route. Internet traffic"
                     + " is blocked while the exit node is unreachable.",
             footerHeading = "%nExamples:%n",
-            footer = {"  fabric peer exit gw-1", "  fabric peer exit off"})
+            footer = {"  fabric peer exit-node gw-1", "  fabric peer exit-node off"})
     static final class ExitNodeCommand implements Callable<Integer> {
         @Mixin
         private LocalNodeOptions nodeOptions = new LocalNodeOptions();
@@ -345,7 +345,7 @@ final class PeerCommand {
                         .println("Internet traffic now goes through "
                                 + ExitNodeSelector.select(store, node).name()
                                 + " and is blocked while that node is unreachable."
-                                + " Run 'fabric peer exit off' to disable this.");
+                                + " Run 'fabric peer exit-node off' to disable this.");
             }
             nodeOptions.out().flush();
             return 0;
@@ -353,10 +353,10 @@ final class PeerCommand {
     }
 
     @Command(
-            name = "names",
+            name = "hosts-file",
             description = "Enable or disable entries for node names in this host's /etc/hosts.",
             footerHeading = "%nExamples:%n",
-            footer = "  fabric peer names off")
+            footer = "  fabric peer hosts-file off")
     static final class HostsFileCommand implements Callable<Integer> {
         @Mixin
         private LocalNodeOptions nodeOptions = new LocalNodeOptions();

@@ -210,11 +210,11 @@ final class ServerCommand {
         private Topology topology = Topology.MESH;
 
         @Mixin
-        private ThenExitOption exitOption = new ThenExitOption();
+        private SetupOnlyOption setupOnly = new SetupOnlyOption();
 
         @Override
         boolean exitsAfterStart() {
-            return exitOption.isEnabled();
+            return setupOnly.isEnabled();
         }
 
         @Override
@@ -296,11 +296,11 @@ final class ServerCommand {
         private ManagerAddressOption managerOption = new ManagerAddressOption();
 
         @Mixin
-        private ThenExitOption exitOption = new ThenExitOption();
+        private SetupOnlyOption setupOnly = new SetupOnlyOption();
 
         @Override
         boolean exitsAfterStart() {
-            return exitOption.isEnabled();
+            return setupOnly.isEnabled();
         }
 
         @Override

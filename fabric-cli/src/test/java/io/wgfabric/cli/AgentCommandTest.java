@@ -102,7 +102,7 @@ final class AgentCommandTest {
                 "run a b",
                 "run --manager a --manager b",
                 "run --log-format xml",
-                "join --token abc --then-exit",
+                "join --token abc --setup-only",
                 "join --token abc --wireguard-port high"
             })
     void unsupportedArgumentsFallBackToPicocli(String line) {

@@ -71,15 +71,15 @@ class KeyCommandTest {
                     .until(() -> manager.fabric().view().cluster().orElseThrow().level() >= 2);
             assertTrue(run("list").out().lines().findFirst().orElseThrow().matches("KEY +STATE .* OUTDATED NODES"));
 
-            assertEquals(0, run("rotate", "authority").exit());
-            ExecutionResult concurrentRotation = run("rotate", "config");
+            assertEquals(0, run("rotate", "ca").exit());
+            ExecutionResult concurrentRotation = run("rotate", "netmap");
             assertEquals(1, concurrentRotation.exit());
             assertTrue(
                     concurrentRotation.err().contains("CA and the netmap signing key cannot be rotated"),
                     concurrentRotation.err());
             // The manager switches to the new CA automatically; the peer does not, because it has no agent.
             await().atMost(TIMEOUT).until(() -> row("authority").matches("authority +old-kept +2 +1 +2 .* 1"));
-            ExecutionResult unconfirmed = run("retire", "authority");
+            ExecutionResult unconfirmed = run("retire", "ca");
             assertEquals(1, unconfirmed.exit());
             assertTrue(
                     unconfirmed
@@ -89,7 +89,7 @@ class KeyCommandTest {
                     unconfirmed.err());
             assertTrue(row("authority").contains("old-kept"));
 
-            ExecutionResult retired = run("retire", "authority", "--yes");
+            ExecutionResult retired = run("retire", "ca", "--yes");
             assertEquals(0, retired.exit(), retired.err());
             await().atMost(TIMEOUT).until(() -> row("authority").matches("authority +at-rest +2 +2 +2 .* 1"));
             assertTrue(row("token").matches("token +at-rest .* -"));

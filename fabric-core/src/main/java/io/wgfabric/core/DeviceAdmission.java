@@ -174,7 +174,7 @@ public final class DeviceAdmission {
                 .ifPresent(node -> {
                     throw invalid(
                             "gateway " + node.name()
-                                    + " is not an exit node; run 'fabric peer offer 0.0.0.0/0,::/0' on it and approve the routes");
+                                    + " is not an exit node; run 'fabric peer advertise-routes 0.0.0.0/0,::/0' on it and approve the routes");
                 });
     }
 

@@ -31,7 +31,7 @@ import tools.jackson.databind.JsonNode;
         description = "Apply a configuration file to the cluster. Shows a plan first and changes only what differs.",
         footerHeading = "%nExamples:%n",
         footer = {
-            "  fabric apply fabric.yaml --plan           show the plan without applying it",
+            "  fabric apply fabric.yaml --dry-run        show the plan without applying it",
             "  fabric apply fabric.yaml --secrets new    write new secrets to ./new",
         })
 public final class ApplyCommand extends ApiCommand {
@@ -40,7 +40,7 @@ public final class ApplyCommand extends ApiCommand {
             description = "Configuration file in YAML or JSON, as written by 'fabric export'. See docs/APPLY.md.")
     private Path file = Path.of("");
 
-    @Option(names = "--plan", description = "Show the planned changes without applying them.")
+    @Option(names = "--dry-run", description = "Show the planned changes without applying them.")
     private boolean dryRun;
 
     @Option(

@@ -156,7 +156,7 @@ final class ApplyPlan {
             return;
         }
         if (hub && !manager && Collections.disjoint(ClusterSnapshot.prefixes(node, "offeredRoutes"), live.pools)) {
-            notes.add("node " + name + " cannot be a hub until 'fabric peer offer hub' is run on it");
+            notes.add("node " + name + " cannot be a hub until 'fabric peer advertise-routes hub' is run on it");
         } else {
             addNodeUpdate(name, hub ? "hub" : "not a hub", "/hub", new ApiRequests.SetHubRequest(hub));
         }

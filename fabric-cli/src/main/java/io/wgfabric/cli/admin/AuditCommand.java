@@ -36,7 +36,7 @@ import tools.jackson.databind.node.ObjectNode;
             "  fabric audit --limit 20",
             "  fabric audit --after 4711 -o json",
             "  fabric audit --follow",
-            "  fabric audit --follow -o json --place audit.cursor >> audit.jsonl",
+            "  fabric audit --follow -o json --cursor-file audit.cursor >> audit.jsonl",
             "  fabric audit --verify",
             "  fabric audit export audit.jsonl",
             "  fabric audit --verify --file audit.jsonl"
@@ -74,7 +74,7 @@ public final class AuditCommand extends ApiCommand {
     private boolean follow;
 
     @Option(
-            names = "--place",
+            names = "--cursor-file",
             paramLabel = "FILE",
             description = "With --follow: cursor file that stores the number of the last entry"
                     + " printed, so that an interrupted export resumes without gaps.")
@@ -93,7 +93,7 @@ public final class AuditCommand extends ApiCommand {
         if (spec != null && ((cursorFile != null && !follow) || (file != null && !verify) || (verify && follow))) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--file requires --verify, --place requires --follow, and --follow"
+                    "--file requires --verify, --cursor-file requires --follow, and --follow"
                             + " cannot be combined with --verify; see 'fabric audit --help'");
         }
         if (verify) {

@@ -92,7 +92,7 @@ public final class DeviceCommand {
         private @Nullable String publicKey;
 
         @Option(
-                names = "--exit",
+                names = "--use-exit-node",
                 description = "Route all of the device's traffic through the gateways, which must be exit nodes.")
         private boolean useExitNode;
 
@@ -117,7 +117,7 @@ public final class DeviceCommand {
         private List<String> routes = List.of();
 
         @Option(
-                names = "--same-site",
+                names = "--standby",
                 description = "Make the device a standby router for subnets that another node already routes.")
         private boolean sameSite;
 
@@ -366,7 +366,7 @@ public final class DeviceCommand {
         private @Nullable String host;
 
         @Option(
-                names = "--no-exit",
+                names = "--allow-no-exit-node",
                 description = "Import even if the server provided internet access and the gateways are not exit nodes.")
         private boolean noExit;
 

@@ -2,6 +2,7 @@ package io.wgfabric.cli.admin;
 
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.TableCells;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.ApiCommand;
@@ -9,6 +10,8 @@ import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.wire.ApiRequests;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Iterator;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
@@ -25,15 +28,24 @@ import tools.jackson.databind.JsonNode;
 @Subcommands({KeyCommand.ListCommand.class, KeyCommand.RotateCommand.class, KeyCommand.RetireCommand.class})
 public final class KeyCommand {
 
-    static final class SigningKeyConverter implements ITypeConverter<SigningKeyType> {
+    /** Parses and completes the keys' display names. */
+    static final class KeyNames implements ITypeConverter<SigningKeyType>, Iterable<String> {
         @Override
         public SigningKeyType convert(String text) {
-            try {
-                return SigningKeyType.parse(text);
-            } catch (IllegalArgumentException e) {
-                throw new TypeConversionException(String.valueOf(e.getMessage()));
-            }
+            return Stream.of(SigningKeyType.values())
+                    .filter(key -> displayName(key).equals(text))
+                    .findFirst()
+                    .orElseThrow(() -> new TypeConversionException("must be one of " + String.join(", ", this)));
         }
+
+        @Override
+        public Iterator<String> iterator() {
+            return Stream.of(SigningKeyType.values()).map(KeyCommand::displayName).iterator();
+        }
+    }
+
+    private static String displayName(SigningKeyType key) {
+        return TableCells.label(key.text());
     }
 
     @Command(
@@ -55,12 +67,13 @@ public final class KeyCommand {
             name = "rotate",
             description = "Rotate a signing key. The old key is retired once nothing depends on it.",
             footerHeading = "%nExamples:%n",
-            footer = {"  fabric key rotate token", "  fabric key rotate config", "  fabric key rotate authority"})
+            footer = {"  fabric key rotate token", "  fabric key rotate netmap", "  fabric key rotate ca"})
     static final class RotateCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "KEY",
-                converter = SigningKeyConverter.class,
-                description = "Key to rotate: token (join tokens), config (netmaps) or authority (the CA).")
+                converter = KeyNames.class,
+                completionCandidates = KeyNames.class,
+                description = "Key to rotate: token (signs join tokens), netmap or ca.")
         private SigningKeyType key = SigningKeyType.TOKEN;
 
         @Override
@@ -79,12 +92,13 @@ public final class KeyCommand {
             description = "Immediately stop trusting the old key of a rotation. With --yes, proceed even"
                     + " if this locks out nodes that still have a certificate from the old CA.",
             footerHeading = "%nExamples:%n",
-            footer = {"  fabric key retire token", "  fabric key retire authority --yes"})
+            footer = {"  fabric key retire token", "  fabric key retire ca --yes"})
     static final class RetireCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "KEY",
-                converter = SigningKeyConverter.class,
-                description = "Key to retire: token (join tokens), config (netmaps) or authority (the CA).")
+                converter = KeyNames.class,
+                completionCandidates = KeyNames.class,
+                description = "Key to retire: token (signs join tokens), netmap or ca.")
         private SigningKeyType key = SigningKeyType.TOKEN;
 
         @Mixin
@@ -106,7 +120,7 @@ public final class KeyCommand {
                         outdatedNodes + " node(s) may not have a certificate from the new CA and would have to rejoin;"
                                 + " wait until 'fabric key list' shows no outdated nodes, or rerun with --yes");
             }
-            confirmation.require("Stop trusting everything signed by the old " + key.text() + " key?");
+            confirmation.require("Stop trusting everything signed by the old " + displayName(key) + " key?");
             JsonNode row = client.call(
                     "POST", "/v1/signing-keys/" + key.text() + "/retire", new ApiRequests.RetireKeyRequest(oldest));
             printer.print(row, () -> "Only key " + row.path("used").asInt() + " is trusted now.\n");

@@ -56,7 +56,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
     NodeCommand.QuarantineCommand.class,
     NodeCommand.ReleaseCommand.class,
     NodeCommand.RotateCommand.class,
-    NodeCommand.RenewCommand.class,
+    NodeCommand.ReadmitCommand.class,
     NodeCommand.RenameCommand.class,
     NodeCommand.TagCommand.class,
     NodeCommand.HubCommand.class,
@@ -234,12 +234,12 @@ public final class NodeCommand {
     }
 
     @Command(
-            name = "renew",
+            name = "readmit",
             description = "Readmit nodes whose certificates expired too long ago to renew"
                     + " automatically. They keep their names and addresses.",
             footerHeading = "%nExamples:%n",
-            footer = {"  fabric node renew web-1", "  fabric node renew --all    after a long manager outage"})
-    static final class RenewCommand extends NodeSubcommand {
+            footer = {"  fabric node readmit web-1", "  fabric node readmit --all    after a long manager outage"})
+    static final class ReadmitCommand extends NodeSubcommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
@@ -407,7 +407,7 @@ public final class NodeCommand {
         private @Nullable List<String> approved;
 
         @Option(
-                names = "--same-site",
+                names = "--standby",
                 description = "Make the node a failover router for subnets that another node already routes.")
         private boolean sameSite;
 

@@ -91,7 +91,7 @@ final class NodeChecks {
             return failed(
                     CERTIFICATE_CHECK,
                     "expired at " + notAfter + ", too long ago to renew automatically",
-                    "an operator must readmit this node: fabric node renew NAME");
+                    "an operator must readmit this node: fabric node readmit NAME");
         }
         if (now.isAfter(notAfter)) {
             return failed(CERTIFICATE_CHECK, "expired at " + notAfter, "start the node to renew it: " + startCommand);

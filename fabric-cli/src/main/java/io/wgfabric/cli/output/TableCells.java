@@ -32,6 +32,15 @@ public final class TableCells {
         return row.path("role").asString().replace("mgmt", "manager");
     }
 
+    /** Returns the display name of a value that JSON output spells differently. */
+    public static String label(String value) {
+        return switch (value) {
+            case "authority" -> "ca";
+            case "config" -> "netmap";
+            default -> value;
+        };
+    }
+
     public static String join(JsonNode array) {
         List<String> items = new ArrayList<>();
         array.forEach(item -> items.add(item.asString()));

@@ -46,7 +46,7 @@ class NodeChecksTest {
 
     @Test
     void suggestsNodeRenewForLongExpiredCertificate() {
-        assertTrue(assertFailed(checkCertificateAtAge(Duration.ofDays(38))).endsWith("fabric node renew NAME"));
+        assertTrue(assertFailed(checkCertificateAtAge(Duration.ofDays(38))).endsWith("fabric node readmit NAME"));
     }
 
     @Test

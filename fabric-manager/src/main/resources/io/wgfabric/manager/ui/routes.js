@@ -44,7 +44,7 @@ export function mount(container, context) {
       const hubCandidates = nodes.filter((node) => node.hub || node.role === "mgmt" || node.offeredRoutes?.some(isPool));
       render(container,
         table("Subnet routes", ["Subnet", "Router", "State", "Actions"], routes,
-          "No subnet routes. To advertise one, run “fabric peer offer 192.168.7.0/24” on a node."),
+          "No subnet routes. To advertise one, run “fabric peer advertise-routes 192.168.7.0/24” on a node."),
         el("h2", {}, "Hubs"),
         table("Nodes that can relay traffic for other nodes", ["Node", "State", "Actions"],
           hubCandidates.map((node) => [node.name, node.hub ? status("hub") : el("span", { class: "status offered" }, "eligible"),

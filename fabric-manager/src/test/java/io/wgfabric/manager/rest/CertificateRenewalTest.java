@@ -111,7 +111,7 @@ class CertificateRenewalTest {
             TestResponse late = expiredClient.send("POST", path(node), request(node.keyPair()));
             assertEquals(401, late.status(), late.body());
             assertTrue(late.body().contains("too long ago"), late.body());
-            assertTrue(late.body().contains("fabric node renew p1"), late.body());
+            assertTrue(late.body().contains("fabric node readmit p1"), late.body());
 
             manager.submit(new RenewNode(node.id()));
             assertEquals(

@@ -29,7 +29,7 @@ final class DeviceQuickStartTest extends NamespaceTestBase {
                         () -> phone.run("sh", "-ec", ping).ok()));
         advertiseAndApprove(cluster.manager(), "0.0.0.0/0");
         assertTrue(cluster.manager()
-                .runCli("device", "add", "laptop", "--exit", "--qr")
+                .runCli("device", "add", "laptop", "--use-exit-node", "--qr")
                 .matches("(?s).*AllowedIPs = 0.0.0.0/0.*▀.*"));
         cluster.runCliJson("device", "remove", "phone");
         await(

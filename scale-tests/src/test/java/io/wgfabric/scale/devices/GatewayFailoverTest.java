@@ -50,7 +50,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
 
     private FabricNode addHub(String name) {
         FabricNode hub = addPeer(name);
-        hub.runCli("peer", "offer", "hub");
+        hub.runCli("peer", "advertise-routes", "hub");
         cluster.runCliJson("node", "hub", name);
         return hub;
     }

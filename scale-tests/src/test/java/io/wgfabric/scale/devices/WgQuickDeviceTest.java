@@ -38,7 +38,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
         host.installPackage("libc-bin");
         host.sh("echo nameserver $1 >/etc/resolv.conf", PUBLIC_DNS);
         gateway = cluster.addPeer(host);
-        gateway.runCli("peer", "offer", "hub,0.0.0.0/0,::/0");
+        gateway.runCli("peer", "advertise-routes", "hub,0.0.0.0/0,::/0");
         approveRoutes(gateway, "0.0.0.0/0,::/0");
         cluster.runCliJson("node", "hub", "gw");
         cluster.runCliJson("device", "gateways", "gw");
@@ -86,7 +86,7 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
                 + " drop; }; }");
         NamespaceHost laptop = addHost("laptop");
         assertFalse(laptop.reaches(web.address()));
-        wgQuickUp(laptop, addDevice(laptop, "full.conf", "--exit"));
+        wgQuickUp(laptop, addDevice(laptop, "full.conf", "--use-exit-node"));
         laptop.awaitPing(web.address());
         awaitReachesAll(laptop);
     }

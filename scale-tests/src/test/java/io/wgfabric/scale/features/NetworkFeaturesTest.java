@@ -97,7 +97,7 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
     @Test
     void subnetIsReachableOnlyWhileItsRouteIsApproved() {
         Address printer = serverBehind(db, "printer", "10.3.1.2");
-        db.runCli("peer", "offer", SUBNET);
+        db.runCli("peer", "advertise-routes", SUBNET);
         assertTrue(receivesNetmapUpdate(List.of(laptop, db)));
         assertEquals(NO_CONNECTION, connect(laptop, printer, HTTP));
 
@@ -116,10 +116,10 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
         assertTrue(receivesNetmapUpdate(List.of(laptop, web)));
         assertEquals(NO_CONNECTION, connect(laptop, internet, HTTP));
 
-        laptop.runCli("peer", "exit", web);
+        laptop.runCli("peer", "exit-node", web);
         table.addRow("exit node selected", awaitConnection(laptop, internet, HTTP, ROUTER_ADDRESS));
 
-        laptop.runCli("peer", "exit", "off");
+        laptop.runCli("peer", "exit-node", "off");
         table.addRow("exit node deselected", awaitNoConnection(laptop, internet, HTTP));
     }
 

@@ -135,7 +135,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
     void enforcesPolicyInMeshWithExitNode() {
         addProbes("internet", addHostBehindDb("internet", "192.0.2.77", "2001:db8:77::"), List.of(web, laptop));
         advertiseAndApprove(db, DB_SUBNETS + ",0.0.0.0/0,::/0");
-        List.of(web, laptop).forEach(node -> node.runCli("peer", "exit", db));
+        List.of(web, laptop).forEach(node -> node.runCli("peer", "exit-node", db));
         for (ConnectionProbe probe : probes) {
             String explainPath = "/v1/policy/explain?from=%s&to=%s&port=tcp/%d"
                     .formatted(probe.from(), probe.address(), probe.port());

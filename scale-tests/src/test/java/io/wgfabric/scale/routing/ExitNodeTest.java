@@ -99,7 +99,7 @@ final class ExitNodeTest extends NamespaceTestBase {
 
     /** Selects the exit node. The command returns once the uplink is blocked, so leaks are counted from then on. */
     private Duration selectExitNode() {
-        peer.runCli("peer", "exit", exitNode);
+        peer.runCli("peer", "exit-node", exitNode);
         leakBaseline = host.countedPackets("lab-leak");
         return awaitInternetReachable();
     }
@@ -175,7 +175,7 @@ final class ExitNodeTest extends NamespaceTestBase {
     @Order(7)
     @Test
     void deselectingExitNodeRestoresDefaultRoute() {
-        peer.runCli("peer", "exit", "off");
+        peer.runCli("peer", "exit-node", "off");
         await("the exit node routing rules to be removed", () -> routingRules().equals(rulesWithoutExitNode));
         assertTrue(host.sh("ip route get $1", WEB).contains(" dev eth0 "));
         awaitInternetUnreachable();

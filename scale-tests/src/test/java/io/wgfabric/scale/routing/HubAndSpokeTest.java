@@ -66,7 +66,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     @Order(2)
     @Test
     void approvedSpokeSubnetIsReachableThroughHub() {
-        router.runCli("peer", "offer", "10.3.1.0/24");
+        router.runCli("peer", "advertise-routes", "10.3.1.0/24");
         assertFalse(spoke.reaches(printer));
         approveRoutes(router, "10.3.1.0/24");
         table.addRow("spoke subnet route approved", spoke.machine().awaitPing(printer));

@@ -70,7 +70,7 @@ public abstract class NamespaceTestBase {
 
     /** Advertises subnet routes from a node and approves them. */
     protected final void advertiseAndApprove(FabricNode router, Object subnets) {
-        router.runCli("peer", "offer", subnets);
+        router.runCli("peer", "advertise-routes", subnets);
         approveRoutes(router, subnets);
     }
 

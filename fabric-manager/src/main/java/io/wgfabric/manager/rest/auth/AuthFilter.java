@@ -238,7 +238,7 @@ public final class AuthFilter {
         }
         if (now.isAfter(expires)) {
             throw new CertificateException("certificate expired at " + expires
-                    + ", too long ago to be renewed; an operator must run: fabric node renew " + node.name());
+                    + ", too long ago to be renewed; an operator must run: fabric node readmit " + node.name());
         }
         trust.requireValid(certificate);
         return new Caller.Member(node, view.stateVersion(), remoteAddress);

@@ -2,10 +2,10 @@ package io.wgfabric.cli;
 
 import picocli.CommandLine.Option;
 
-/** The {@code --then-exit} option, which lets a script set up a node that a service manager then runs. */
-final class ThenExitOption {
+/** The {@code --setup-only} option, which lets a script set up a node that a service manager then runs. */
+final class SetupOnlyOption {
     @Option(
-            names = "--then-exit",
+            names = "--setup-only",
             description = "Exit once this node is a cluster member. Start it later with 'run' or systemd.")
     private boolean enabled;
 
