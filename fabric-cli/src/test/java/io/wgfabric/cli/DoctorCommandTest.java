@@ -64,7 +64,7 @@ class DoctorCommandTest {
     @Test
     void tableFitsEightyColumnsAndListsFailuresFirst() {
         List<Finding> findings = List.of(
-                new Finding("certificate", Severity.OK, "valid until 2026-03-08T00:00:00Z", ""),
+                new Finding("rights", Severity.OK, "6 files are accessible only to their owner", ""),
                 new Finding(
                         "state",
                         Severity.FAILED,
@@ -75,6 +75,7 @@ class DoctorCommandTest {
 
         assertTrue(text.lines().allMatch(line -> line.length() <= 80), text);
         assertTrue(text.startsWith("CHECK         RESULT   DETAILS\nstate         FAILED   m1 has"), text);
+        assertTrue(text.contains("\npermissions   ok "), text);
         assertTrue(text.endsWith("\n\n1 failed, 0 with warnings.\n"), text);
     }
 }

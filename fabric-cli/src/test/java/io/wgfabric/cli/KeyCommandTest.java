@@ -78,7 +78,7 @@ class KeyCommandTest {
                     concurrentRotation.err().contains("CA and the netmap signing key cannot be rotated"),
                     concurrentRotation.err());
             // The manager switches to the new CA automatically; the peer does not, because it has no agent.
-            await().atMost(TIMEOUT).until(() -> row("authority").matches("authority +old-kept +2 +1 +2 .* 1"));
+            await().atMost(TIMEOUT).until(() -> row("ca").matches("ca +retiring +2 +1 +2 .* 1"));
             ExecutionResult unconfirmed = run("retire", "ca");
             assertEquals(1, unconfirmed.exit());
             assertTrue(
@@ -87,12 +87,12 @@ class KeyCommandTest {
                             .contains(
                                     ": 1 node(s) may not have a certificate from the new CA and would have to rejoin; wait"),
                     unconfirmed.err());
-            assertTrue(row("authority").contains("old-kept"));
+            assertTrue(row("ca").contains("retiring"));
 
             ExecutionResult retired = run("retire", "ca", "--yes");
             assertEquals(0, retired.exit(), retired.err());
-            await().atMost(TIMEOUT).until(() -> row("authority").matches("authority +at-rest +2 +2 +2 .* 1"));
-            assertTrue(row("token").matches("token +at-rest .* -"));
+            await().atMost(TIMEOUT).until(() -> row("ca").matches("ca +stable +2 +2 +2 .* 1"));
+            assertTrue(row("token").matches("token +stable .* -"));
         }
     }
 }

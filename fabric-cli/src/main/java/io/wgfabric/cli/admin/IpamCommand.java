@@ -78,7 +78,7 @@ public final class IpamCommand {
             for (JsonNode row : ipam.path("addresses")) {
                 addresses.row(
                         row.path("address").asString(),
-                        row.path("state").asString(),
+                        TableCells.label(row.path("state").asString()),
                         TableCells.text(row, "name"),
                         row.path("reservedFor").isString()
                                 ? TableCells.text(row, "reservedFor")
@@ -133,7 +133,9 @@ public final class IpamCommand {
         public Integer call() throws IOException {
             JsonNode row = call("DELETE", "addresses/" + encode(address.toString()), null);
             printer.print(
-                    row, () -> "Released address " + address + "; it is now " + TableCells.text(row, "state") + ".\n");
+                    row,
+                    () -> "Released address " + address + "; it is now "
+                            + TableCells.label(TableCells.text(row, "state")) + ".\n");
             return 0;
         }
     }

@@ -133,8 +133,8 @@ public final class KeyCommand {
         TextTable table = new TextTable("KEY", "STATE", "ACTIVE", "OLDEST", "NEWEST", "SINCE", "OUTDATED NODES");
         for (JsonNode key : keys) {
             table.row(
-                    key.path("key").asString(),
-                    key.path("state").asString(),
+                    TableCells.label(key.path("key").asString()),
+                    TableCells.label(key.path("state").asString()),
                     key.path("used").asInt(),
                     key.path("oldest").asInt(),
                     key.path("newest").asInt(),

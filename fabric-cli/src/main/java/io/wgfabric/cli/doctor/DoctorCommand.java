@@ -3,6 +3,7 @@ package io.wgfabric.cli.doctor;
 import io.wgfabric.cli.doctor.Finding.Severity;
 import io.wgfabric.cli.output.AnsiColor;
 import io.wgfabric.cli.output.OutputPrinter;
+import io.wgfabric.cli.output.TableCells;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ClientOptions;
 import java.io.IOException;
@@ -80,7 +81,7 @@ public final class DoctorCommand implements Callable<Integer> {
         Comparator<Finding> worstFirst = Comparator.comparing(Finding::severity).reversed();
         for (Finding finding : findings.stream().sorted(worstFirst).toList()) {
             table.row(
-                    finding.check(),
+                    TableCells.label(finding.check()),
                     switch (finding.severity()) {
                         case OK -> AnsiColor.GREEN.of(finding.severity().label());
                         case WARNING -> AnsiColor.YELLOW.of(finding.severity().label());

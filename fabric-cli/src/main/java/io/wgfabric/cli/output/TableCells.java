@@ -32,11 +32,18 @@ public final class TableCells {
         return row.path("role").asString().replace("mgmt", "manager");
     }
 
-    /** Returns the display name of a value that JSON output spells differently. */
+    /** Returns the display name of a signing key, state or check that JSON output spells differently. */
     public static String label(String value) {
         return switch (value) {
             case "authority" -> "ca";
             case "config" -> "netmap";
+            case "at-rest" -> "stable";
+            case "next-known" -> "publishing";
+            case "old-kept" -> "retiring";
+            case "resting" -> "cool-down";
+            case "rights" -> "permissions";
+            case "root" -> "privileges";
+            case "way" -> "routing";
             default -> value;
         };
     }
