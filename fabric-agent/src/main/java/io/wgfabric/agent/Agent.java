@@ -47,7 +47,7 @@ public final class Agent implements AutoCloseable {
     private final StatusReporter reporter;
     private final ReconcileLoop loop;
     private final ScheduledExecutorService executor =
-            Executors.newSingleThreadScheduledExecutor(task -> daemonThread(task, "fabric-talk"));
+            Executors.newSingleThreadScheduledExecutor(task -> daemonThread(task, "fabric-reporter"));
     private final CountDownLatch terminated = new CountDownLatch(1);
     private volatile boolean closed;
     private volatile @Nullable MetricsFileWriter metrics;

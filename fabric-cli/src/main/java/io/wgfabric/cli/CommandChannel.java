@@ -113,7 +113,7 @@ final class CommandChannel implements AutoCloseable {
         private boolean canceled;
 
         private Watchdog(long seconds) {
-            super("fabric-command-limit");
+            super("fabric-command-timeout");
             this.seconds = seconds;
             setDaemon(true);
         }

@@ -112,7 +112,7 @@ public final class WatchClient implements AutoCloseable {
         this.client = client;
         this.listener = listener;
         reader = daemon("fabric-watch", this::run);
-        watchdog = daemon("fabric-watch-guard", this::runWatchdog);
+        watchdog = daemon("fabric-watchdog", this::runWatchdog);
     }
 
     private static Thread daemon(String name, Runnable task) {

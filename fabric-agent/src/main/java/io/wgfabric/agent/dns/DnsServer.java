@@ -98,7 +98,7 @@ public final class DnsServer implements AutoCloseable {
     }
 
     private static Thread daemon(Runnable task) {
-        Thread thread = new Thread(task, "fabric-names");
+        Thread thread = new Thread(task, "fabric-dns");
         thread.setDaemon(true);
         thread.start();
         return thread;

@@ -53,7 +53,7 @@ public final class PingProber implements AutoCloseable {
     private final Set<NodeId> inFlight = ConcurrentHashMap.newKeySet();
     private final ThreadPoolExecutor executor = new ThreadPoolExecutor(
             THREADS, THREADS, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(QUEUE_CAPACITY), task -> {
-                Thread thread = new Thread(task, "fabric-echo");
+                Thread thread = new Thread(task, "fabric-ping");
                 thread.setDaemon(true);
                 return thread;
             });

@@ -47,7 +47,7 @@ final class AnonymousConnectionFlood implements AutoCloseable {
     private final List<SharedHttp2Client> httpClients = new ArrayList<>();
     private final SslContextFactory.Client sslContextFactory = SharedHttp2Client.sslContextFactory(trustAllContext());
     private final ScheduledExecutorService scheduler = Executors.newScheduledThreadPool(2, task -> {
-        Thread thread = new Thread(task, "strangers");
+        Thread thread = new Thread(task, "connection-flood");
         thread.setDaemon(true);
         return thread;
     });

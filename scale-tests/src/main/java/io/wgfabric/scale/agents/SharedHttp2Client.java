@@ -29,7 +29,7 @@ final class SharedHttp2Client implements AutoCloseable {
     /** Creates a client whose connections originate from the given local address. */
     SharedHttp2Client(String sourceAddress) {
         QueuedThreadPool threadPool = new QueuedThreadPool(THREADS);
-        threadPool.setName("light-agents");
+        threadPool.setName("simulated-agents");
         threadPool.setDaemon(true);
         ClientConnector connector = new ClientConnector();
         connector.setExecutor(threadPool);

@@ -46,7 +46,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
     }
 
     private static Thread newDaemonThread(Runnable task) {
-        Thread thread = new Thread(task, "light-agents");
+        Thread thread = new Thread(task, "simulated-agents");
         thread.setDaemon(true);
         return thread;
     }

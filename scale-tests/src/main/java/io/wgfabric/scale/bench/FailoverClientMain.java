@@ -37,7 +37,7 @@ public final class FailoverClientMain {
                 ? new FailoverClient.JoinFailoverClient(clientArguments.get(0))
                 : new FailoverClient.EtcdFailoverClient(clientArguments);
         FailoverClientMain driver = new FailoverClientMain(failoverClient, System.out);
-        Thread requestThread = new Thread(driver::run, "asking");
+        Thread requestThread = new Thread(driver::run, "requests");
         requestThread.setDaemon(true);
         requestThread.start();
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));

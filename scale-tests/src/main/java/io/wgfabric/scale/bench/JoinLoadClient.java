@@ -84,7 +84,7 @@ final class JoinLoadClient implements WriteClient {
     static JoinLoadClient withConnectionPerJoin(String address, String token) {
         InetSocketAddress manager = MemberConfig.parseAddress(address);
         ExecutorService workers = Executors.newCachedThreadPool(task -> {
-            Thread thread = new Thread(task, "joining");
+            Thread thread = new Thread(task, "join-load");
             thread.setDaemon(true);
             return thread;
         });

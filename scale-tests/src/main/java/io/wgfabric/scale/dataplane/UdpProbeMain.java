@@ -85,14 +85,14 @@ final class UdpProbeMain {
     }
 
     private void runCommandLoop(PrintStream out) throws IOException {
-        startDaemon(this::receiveLoop, "listen");
+        startDaemon(this::receiveLoop, "receive");
         Thread senderThread = null;
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         printStats(out);
         for (String command = in.readLine(); command != null; command = in.readLine()) {
             if (command.equals("go")) {
                 sending = true;
-                senderThread = startDaemon(this::sendLoop, "talk");
+                senderThread = startDaemon(this::sendLoop, "send");
             } else if (command.equals("stop")) {
                 sending = false;
                 join(senderThread);

@@ -28,9 +28,9 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Measures how each kind of denial-of-service attacker affects legitimate requests, joins and a rotation of the netmap
- * signing key. The results are printed and written to {@code target/siege/attackers.txt}.
+ * signing key. The results are printed and written to {@code target/dos/attackers.txt}.
  */
-@Tag("siege")
+@Tag("dos")
 final class DosAttackImpactTest {
     private static final int REQUESTS = 1_000;
     private static final int JOINS = 10;
@@ -83,7 +83,7 @@ final class DosAttackImpactTest {
             runAttack(table, cluster, "malicious operator", new DosAttack.AttackConfig(0, 1, false, true));
         }
         System.out.println(table);
-        Path outputDirectory = Files.createDirectories(Path.of("target", "siege"));
+        Path outputDirectory = Files.createDirectories(Path.of("target", "dos"));
         Files.writeString(outputDirectory.resolve("attackers.txt"), table.toString());
     }
 

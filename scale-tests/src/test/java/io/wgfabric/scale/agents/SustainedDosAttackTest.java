@@ -29,16 +29,16 @@ import tools.jackson.databind.JsonNode;
 /**
  * Tests that managers keep serving agents during a sustained denial-of-service attack. Unauthenticated clients, a
  * malicious peer and a malicious operator all attack from the same IP address as the legitimate agents. The results are
- * written to {@code target/siege/report.html}, even if the test fails.
+ * written to {@code target/dos/report.html}, even if the test fails.
  *
  * <ul>
  *   <li>{@code -Dfabric.agents=100}: number of legitimate agents, which stay connected throughout
- *   <li>{@code -Dsiege.strangers=1000}: number of unauthenticated connections to attempt
- *   <li>{@code -Dsiege.seconds=60}: duration of the attack
+ *   <li>{@code -Ddos.connections=1000}: number of unauthenticated connections to attempt
+ *   <li>{@code -Ddos.seconds=60}: duration of the attack
  *   <li>{@code -Dfabric.heap=256m}: heap size of each manager; the default is the launcher's
  * </ul>
  */
-@Tag("siege")
+@Tag("dos")
 final class SustainedDosAttackTest {
     private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(20);
     private static final Duration PROPAGATION_TIMEOUT = Duration.ofMinutes(2);
@@ -46,8 +46,8 @@ final class SustainedDosAttackTest {
     private static final long PAUSE_NANOS = Duration.ofMillis(150).toNanos();
 
     private final int agentCount = Integer.getInteger("fabric.agents", 100);
-    private final int anonymousConnections = Integer.getInteger("siege.strangers", 1_000);
-    private final Duration attackDuration = Duration.ofSeconds(Integer.getInteger("siege.seconds", 60));
+    private final int anonymousConnections = Integer.getInteger("dos.connections", 1_000);
+    private final Duration attackDuration = Duration.ofSeconds(Integer.getInteger("dos.seconds", 60));
     private final LoadTestReport report = new LoadTestReport(agentCount + " agents under attack by "
             + anonymousConnections + " anonymous connections, a malicious peer and a malicious operator");
     private final Set<String> writeRequestIds = new HashSet<>();
@@ -63,7 +63,7 @@ final class SustainedDosAttackTest {
     @AfterEach
     void writeReport() throws IOException {
         report.addSystemInfo();
-        System.out.println(report.write(Path.of("target", "siege")));
+        System.out.println(report.write(Path.of("target", "dos")));
     }
 
     @Test

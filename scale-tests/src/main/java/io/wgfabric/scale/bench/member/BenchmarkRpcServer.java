@@ -44,7 +44,7 @@ public final class BenchmarkRpcServer {
         serverSocket.setReuseAddress(true);
         serverSocket.bind(address);
         BenchmarkRpcServer rpcServer = new BenchmarkRpcServer(backend, serverSocket);
-        Thread acceptThread = new Thread(rpcServer::acceptLoop, "front");
+        Thread acceptThread = new Thread(rpcServer::acceptLoop, "rpc-accept");
         acceptThread.setDaemon(true);
         acceptThread.start();
     }
