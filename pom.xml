@@ -673,6 +673,13 @@
                   <include>io.wgfabric.manager.EmbeddedManager*</include>
                   <include>io.wgfabric.manager.ServerTls*</include>
                   <include>io.wgfabric.manager.http</include>
+                  <include>io.wgfabric.manager.client</include>
+                  <!-- The records in the signatures of FabricClient. -->
+                  <include>io.wgfabric.core.wire.Api*</include>
+                  <include>io.wgfabric.core.wire.*Info*</include>
+                  <include>io.wgfabric.core.wire.DeviceMessages*</include>
+                  <include>io.wgfabric.core.wire.ProblemType</include>
+                  <include>io.wgfabric.core.wire.StatusResponse*</include>
                   <include>io.wgfabric.javalin.http.FabricPlugin*</include>
                   <include>io.wgfabric.core.EmbeddedFabric*</include>
                   <include>io.wgfabric.core.Tenant*</include>
@@ -681,6 +688,9 @@
                   <include>io.wgfabric.core.codec.Jackson2Module*</include>
                   <include>io.wgfabric.core.codec.Jackson3Module*</include>
                 </includes>
+                <excludes>
+                  <exclude>io.wgfabric.manager.client.FabricClient#using(io.wgfabric.agent.client.ControlClient)</exclude>
+                </excludes>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <ignoreMissingClasses>true</ignoreMissingClasses>
                 <ignoreMissingOldVersion>true</ignoreMissingOldVersion>

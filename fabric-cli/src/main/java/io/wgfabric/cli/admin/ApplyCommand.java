@@ -3,6 +3,7 @@ package io.wgfabric.cli.admin;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCells;
@@ -10,7 +11,11 @@ import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.ClientOptions;
 import io.wgfabric.core.storage.AtomicFiles;
+import io.wgfabric.core.wire.ApiResponses.SessionInfo;
+import io.wgfabric.core.wire.TokenInfo.CreateTokenResponse;
+import io.wgfabric.manager.client.FabricClientException;
 import java.io.IOException;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,7 +68,7 @@ public final class ApplyCommand extends ApiCommand {
     @Override
     public Integer call() throws IOException {
         ClusterConfig desired = ClusterConfig.read(file);
-        ApplyPlan plan = new ApplyPlan(new ClusterSnapshot(client), desired);
+        ApplyPlan plan = new ApplyPlan(new ClusterSnapshot(client.api()), desired);
         List<ApplyPlan.Step> steps = plan.steps();
         List<String> lines = steps.stream().map(ApplyPlan.Step::text).toList();
         if (printer.isTable()) {
@@ -71,7 +76,7 @@ public final class ApplyCommand extends ApiCommand {
             plan.notes().forEach(note -> printer.out().println("! " + note));
             printer.out().flush();
         }
-        requirePassingPolicy(steps);
+        requirePassingPolicy(plan.testablePolicy());
         boolean shouldApply = !dryRun && !steps.isEmpty();
         List<String> files = new ArrayList<>();
         if (shouldApply) {
@@ -81,7 +86,7 @@ public final class ApplyCommand extends ApiCommand {
             for (int completed = 0; completed < steps.size(); completed++) {
                 try {
                     execute(steps.get(completed)).ifPresent(secretFile -> files.add(secretFile.toString()));
-                } catch (ControlException | IOException e) {
+                } catch (FabricClientException | IOException e) {
                     throw new IOException(
                             "step '" + lines.get(completed) + "' failed after " + completed + " of "
                                     + formatChangeCount(steps) + ": " + e.getMessage()
@@ -103,33 +108,23 @@ public final class ApplyCommand extends ApiCommand {
         return steps.size() + (steps.size() == 1 ? " change" : " changes");
     }
 
-    /** Runs the new policy's tests before any change, unless earlier tag changes could affect their results. */
-    private void requirePassingPolicy(List<ApplyPlan.Step> steps) throws IOException {
-        for (ApplyPlan.Step step : steps) {
-            if (!(step instanceof ApplyPlan.RequestStep request)
-                    || request.path().endsWith("/tags")) {
-                return;
-            }
-            if (request.path().equals("/v1/policy") && request.body() != null) {
-                JsonNode failures =
-                        client.call("POST", "/v1/policy/test", request.body()).path("failures");
-                if (!failures.isEmpty()) {
-                    throw new IOException(
-                            "nothing was changed because the policy's tests failed: " + TableCells.join(failures));
-                }
-            }
+    /** Runs the new policy's tests before any change. */
+    private void requirePassingPolicy(@Nullable AccessPolicy policy) throws IOException {
+        List<String> failures = policy == null ? List.of() : client.api().testPolicy(policy).value().failures();
+        if (!failures.isEmpty()) {
+            throw new IOException("nothing was changed because the policy's tests failed: " + TableCells.join(failures));
         }
     }
 
     /** Rejects a caller who is not an admin, or whom the file would revoke, because the apply would fail partway. */
     private void requireRetainedAdmin(ClusterConfig desired) throws IOException {
-        JsonNode session = client.call("GET", "/v1/sign-in", null).path("session");
+        SessionInfo session = client.api().getSignInOptions().value().session();
         String admin = Operator.AccessLevel.ADMIN.text();
-        if (!session.path("access").asString("").equals(admin)) {
+        if (session == null || !session.access().equals(admin)) {
             throw new IOException("applying a file requires the admin role; select an admin credential with --context");
         }
-        String name = session.path("name").asString();
-        if (session.has("operator")
+        String name = session.name();
+        if (session.operator() != null
                 && desired.operators() != null
                 && !admin.equals(desired.operators().get(name))) {
             throw new IOException("this file would revoke " + name
@@ -156,20 +151,20 @@ public final class ApplyCommand extends ApiCommand {
     }
 
     private Path credentialFile(ApplyPlan.CreateOperatorStep create) {
-        return Objects.requireNonNull(secretsDir).resolve(ClientOptions.encode(create.name()) + ".json");
+        String name = URLEncoder.encode(create.name(), StandardCharsets.UTF_8).replace("+", "%20");
+        return Objects.requireNonNull(secretsDir).resolve(name + ".json");
     }
 
     /** Executes a step and returns the secret file that it created, if any. */
     private Optional<Path> execute(ApplyPlan.Step step) throws IOException {
         if (step instanceof ApplyPlan.CreateOperatorStep create) {
-            var unused = OperatorCommand.create(client, create.name(), create.access(), credentialFile(create));
+            var unused = OperatorCommand.create(client.api(), create.name(), create.access(), credentialFile(create));
             return Optional.of(credentialFile(create));
         }
         if (step instanceof ApplyPlan.CreateTokenStep create) {
             return Optional.of(createToken(create.request()));
         }
-        ApplyPlan.RequestStep request = (ApplyPlan.RequestStep) step;
-        var unused = client.call(request.method(), request.path(), request.body());
+        ((ApplyPlan.RequestStep) step).request().accept(client.api());
         return Optional.empty();
     }
 
@@ -178,13 +173,13 @@ public final class ApplyCommand extends ApiCommand {
      * available.
      */
     private Path createToken(CreateTokenRequest request) throws IOException {
-        JsonNode created = client.call("POST", "/v1/tokens", request);
-        TokenId id = new TokenId(created.path("id").asString());
+        CreateTokenResponse created = client.api().createToken(request).value();
+        TokenId id = created.row().id();
         Path tokenFile = Objects.requireNonNull(secretsDir).resolve(id + ".token");
         try {
-            AtomicFiles.write(tokenFile, (created.path("token").asString() + "\n").getBytes(StandardCharsets.US_ASCII));
+            AtomicFiles.write(tokenFile, (created.token() + "\n").getBytes(StandardCharsets.US_ASCII));
         } catch (IOException e) {
-            var unused = client.call("DELETE", "/v1/tokens/" + id, null);
+            client.api().revokeToken(id.text(), false);
             throw e;
         }
         return tokenFile;
@@ -199,7 +194,7 @@ public final class ApplyCommand extends ApiCommand {
     public static final class ExportCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode cluster = ClusterConfig.toTree(new ClusterSnapshot(client).export());
+            JsonNode cluster = ClusterConfig.toTree(new ClusterSnapshot(client.api()).export());
             printer.print(cluster, () -> YamlCodec.format(cluster));
             return 0;
         }

@@ -1,7 +1,6 @@
 package io.wgfabric.cli.admin;
 
 import static io.wgfabric.cli.admin.ClusterConfig.orEmpty;
-import static io.wgfabric.cli.support.ClientOptions.encode;
 
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.NodeName;
@@ -10,13 +9,18 @@ import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.cli.admin.ClusterConfig.DnsConfig;
 import io.wgfabric.cli.admin.ClusterConfig.MeshConfig;
 import io.wgfabric.cli.admin.ClusterConfig.NodeConfig;
 import io.wgfabric.cli.admin.ClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.YamlCodec;
+import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.manager.client.FabricClient;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -28,6 +32,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -41,11 +46,7 @@ final class ApplyPlan {
         String text();
     }
 
-    record RequestStep(
-            String text,
-            String method,
-            String path,
-            @Nullable Object body) implements Step {}
+    record RequestStep(String text, Consumer<FabricClient> request) implements Step {}
 
     record CreateTokenStep(String text, CreateTokenRequest request) implements Step {}
 
@@ -54,6 +55,7 @@ final class ApplyPlan {
     private final ClusterSnapshot live;
     private final List<Step> steps = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
+    private @Nullable AccessPolicy testablePolicy;
 
     ApplyPlan(ClusterSnapshot live, ClusterConfig file) {
         this.live = live;
@@ -65,8 +67,9 @@ final class ApplyPlan {
 
         Optional.ofNullable(file.pools()).ifPresent(this::planPools);
         Optional.ofNullable(file.reservations()).ifPresent(this::planReservations);
+        int stepsBeforeTags = steps.size();
         nodes.forEach(this::planTags);
-        planReplacement("policy", "/v1/policy", live.policy, file.policy());
+        planPolicy(file.policy(), steps.size() > stepsBeforeTags);
         nodes.forEach((name, desired) -> planHub(name, desired, true));
         Optional.ofNullable(file.mesh()).ifPresent(this::planMesh);
         nodes.forEach((name, desired) -> planHub(name, desired, false));
@@ -74,7 +77,7 @@ final class ApplyPlan {
         Optional.ofNullable(file.dns()).ifPresent(this::planDns);
         Optional.ofNullable(file.tokens()).ifPresent(this::planTokens);
         Optional.ofNullable(file.operators()).ifPresent(this::planOperators);
-        planReplacement("sign-in", "/v1/identity-provider", live.signIn, file.signIn());
+        planSignIn(file.signIn());
     }
 
     List<Step> steps() {
@@ -86,16 +89,20 @@ final class ApplyPlan {
         return List.copyOf(notes);
     }
 
-    private void addRequest(String text, String method, String path, @Nullable Object body) {
-        steps.add(new RequestStep(text, method, path, body));
+    /** Returns the new policy, unless there is none or planned tag changes could affect the results of its tests. */
+    @Nullable AccessPolicy testablePolicy() {
+        return testablePolicy;
+    }
+
+    private void addRequest(String text, Consumer<FabricClient> request) {
+        steps.add(new RequestStep(text, request));
     }
 
     private void planPools(List<Prefix> desired) {
         desired.stream()
                 .distinct()
                 .filter(pool -> !live.pools.contains(pool))
-                .forEach(pool ->
-                        addRequest("+ pool " + pool, "POST", "/v1/ipam/pools", new ApiRequests.AddPoolRequest(pool)));
+                .forEach(pool -> addRequest("+ pool " + pool, api -> api.addPool(pool)));
         live.pools.stream()
                 .filter(pool -> !desired.contains(pool))
                 .forEach(pool -> notes.add("pool " + pool + " is retained because pools cannot be removed"));
@@ -107,17 +114,13 @@ final class ApplyPlan {
                 desired,
                 (name, address) -> addRequest(
                         "- reservation " + address + " for " + name,
-                        "DELETE",
-                        "/v1/ipam/addresses/" + encode(address.toString()),
-                        null));
+                        api -> api.releaseAddress(address)));
         forEachMissing(
                 desired,
                 live.reservations,
                 (name, address) -> addRequest(
                         "+ reservation " + address + " for " + name,
-                        "POST",
-                        "/v1/ipam/reservations",
-                        new ApiRequests.ReserveAddressRequest(address, new NodeName(name))));
+                        api -> api.reserveAddress(address, new NodeName(name))));
     }
 
     /** Calls the action for each item of {@code source} that {@code others} lacks under the same name. */
@@ -128,37 +131,35 @@ final class ApplyPlan {
                 .forEach(item -> action.accept(name, item)));
     }
 
-    private JsonNode node(String name) {
+    private NodeInfo node(String name) {
         return Objects.requireNonNull(live.nodes.get(name));
     }
 
-    private void addNodeUpdate(String name, String description, String path, Object body) {
-        addRequest(
-                "~ node " + name + ": " + description,
-                "PUT",
-                "/v1/nodes/" + node(name).path("id").asString() + path,
-                body);
+    /** @param request receives the client and the node's ID */
+    private void addNodeUpdate(String name, String description, BiConsumer<FabricClient, String> request) {
+        String id = node(name).id().text();
+        addRequest("~ node " + name + ": " + description, api -> request.accept(api, id));
     }
 
     private void planTags(String name, NodeConfig desired) {
         SortedSet<String> tags = orEmpty(desired.tags());
-        if (!tags.equals(ClusterSnapshot.tags(node(name)))) {
-            addNodeUpdate(name, "tags " + tags, "/tags", new ApiRequests.SetTagsRequest(tags));
+        if (!tags.equals(node(name).joining().tags())) {
+            addNodeUpdate(name, "tags " + tags, (api, id) -> api.setTags(id, tags));
         }
     }
 
     /** Plans a hub change. Hubs are added before the topology changes and removed afterwards. */
     private void planHub(String name, NodeConfig desired, boolean hub) {
-        JsonNode node = node(name);
+        NodeInfo node = node(name);
         boolean manager = ClusterSnapshot.isManager(node);
         if (Objects.requireNonNullElse(desired.hub(), manager) != hub
-                || node.path("hub").asBoolean() == hub) {
+                || node.forwarding().hub() == hub) {
             return;
         }
-        if (hub && !manager && Collections.disjoint(ClusterSnapshot.prefixes(node, "offeredRoutes"), live.pools)) {
+        if (hub && !manager && Collections.disjoint(ClusterSnapshot.advertisedRoutes(node), live.pools)) {
             notes.add("node " + name + " cannot be a hub until 'fabric peer advertise-routes hub' is run on it");
         } else {
-            addNodeUpdate(name, hub ? "hub" : "not a hub", "/hub", new ApiRequests.SetHubRequest(hub));
+            addNodeUpdate(name, hub ? "hub" : "not a hub", (api, id) -> api.setHub(id, hub));
         }
     }
 
@@ -168,18 +169,12 @@ final class ApplyPlan {
             addRequest(
                     "~ mesh: topology " + desired.topology() + ", keys rotated "
                             + (desired.rotateEvery() == null ? "on demand" : "every " + desired.rotateEvery()),
-                    "PUT",
-                    "/v1/mesh",
-                    new ApiRequests.MeshSettingsRequest(
-                            desired.topology(), ClusterConfig.toSeconds(desired.rotateEvery())));
+                    api -> api.setMesh(new ApiRequests.MeshSettingsRequest(
+                            desired.topology(), ClusterConfig.toSeconds(desired.rotateEvery()))));
         }
         if (!Objects.equals(desired.presharedKeys(), live.mesh.presharedKeys())) {
             boolean enabled = desired.presharedKeys() != null;
-            addRequest(
-                    "~ mesh: pre-shared keys " + (enabled ? "on" : "off"),
-                    "PUT",
-                    "/v1/mesh/preshared-keys",
-                    new ApiRequests.SetPresharedKeysRequest(enabled));
+            addRequest("~ mesh: pre-shared keys " + (enabled ? "on" : "off"), api -> api.setPresharedKeys(enabled));
         }
     }
 
@@ -187,11 +182,11 @@ final class ApplyPlan {
     private void planRoutes(SortedMap<String, NodeConfig> nodes) {
         List<Runnable> additions = new ArrayList<>();
         nodes.forEach((name, desired) -> {
-            Set<Prefix> approved = ClusterSnapshot.prefixes(node(name), "routes");
-            Set<Prefix> advertised = ClusterSnapshot.prefixes(node(name), "offeredRoutes");
+            Set<Prefix> approved = ClusterSnapshot.approvedRoutes(node(name));
+            List<Prefix> advertised = ClusterSnapshot.advertisedRoutes(node(name));
             List<Prefix> target = new ArrayList<>();
             for (Prefix subnet : orEmpty(desired.routes())) {
-                if (advertised.contains(subnet) || node(name).has("device")) {
+                if (advertised.contains(subnet) || node(name).device() != null) {
                     target.add(subnet);
                 } else {
                     notes.add("node " + name + " does not advertise " + subnet + " yet");
@@ -199,12 +194,12 @@ final class ApplyPlan {
             }
             List<Prefix> retained = target.stream().filter(approved::contains).toList();
             if (retained.size() < approved.size()) {
-                addNodeUpdate(name, "routes " + retained, "/routes", new ApiRequests.SetRoutesRequest(retained));
+                addNodeUpdate(name, "routes " + retained, (api, id) -> api.approveRoutes(id, retained, false));
             }
             if (retained.size() < target.size()) {
-                String path = desired.sameSite() == null ? "/routes" : "/routes?same-site=true";
+                boolean sameSite = desired.sameSite() != null;
                 additions.add(
-                        () -> addNodeUpdate(name, "routes " + target, path, new ApiRequests.SetRoutesRequest(target)));
+                        () -> addNodeUpdate(name, "routes " + target, (api, id) -> api.approveRoutes(id, target, sameSite)));
             }
         });
         additions.forEach(Runnable::run);
@@ -212,11 +207,7 @@ final class ApplyPlan {
 
     private void planDns(DnsConfig desired) {
         if (!desired.domain().equals(live.dns.domain())) {
-            addRequest(
-                    "~ domain " + desired.domain(),
-                    "PUT",
-                    "/v1/dns/domain",
-                    new ApiRequests.SetDomainRequest(desired.domain()));
+            addRequest("~ domain " + desired.domain(), api -> api.setDnsDomain(desired.domain()));
         }
         SortedMap<String, SortedSet<String>> records = orEmpty(desired.records());
         Map<String, SortedSet<String>> retained = new TreeMap<>();
@@ -224,7 +215,7 @@ final class ApplyPlan {
             if (orEmpty(records.get(name)).containsAll(targets)) {
                 retained.put(name, targets);
             } else {
-                addRequest("- record " + name + " " + targets, "DELETE", "/v1/dns/records/" + name, null);
+                addRequest("- record " + name + " " + targets, api -> api.removeDnsRecords(name));
             }
         });
         forEachMissing(records, retained, this::addRecord);
@@ -233,11 +224,8 @@ final class ApplyPlan {
         upstreams.putAll(orEmpty(desired.upstreams()));
         upstreams.forEach((domain, servers) -> {
             if (!servers.equals(orEmpty(live.dns.upstreams()).get(domain))) {
-                addRequest(
-                        "~ upstream " + domain + " " + servers,
-                        "PUT",
-                        "/v1/dns/upstreams",
-                        new DnsSettings.Upstream(domain, servers));
+                DnsSettings.Upstream upstream = new DnsSettings.Upstream(domain, servers);
+                addRequest("~ upstream " + domain + " " + servers, api -> api.setDnsUpstream(upstream));
             }
         });
     }
@@ -246,11 +234,7 @@ final class ApplyPlan {
         if (new DnsRecord(new NodeName(name), target).address() == null && !live.nodes.containsKey(target)) {
             notes.add("record " + name + " is deferred until node " + target + " joins");
         } else {
-            addRequest(
-                    "+ record " + name + " " + target,
-                    "POST",
-                    "/v1/dns/records",
-                    new ApiRequests.AddDnsRecordRequest(new NodeName(name), target));
+            addRequest("+ record " + name + " " + target, api -> api.addDnsRecord(new NodeName(name), target));
         }
     }
 
@@ -258,7 +242,7 @@ final class ApplyPlan {
         List<TokenConfig> missing = new ArrayList<>(desired);
         live.tokens.forEach((id, token) -> {
             if (!missing.remove(token)) {
-                addRequest("- token " + id + " " + describe(token), "DELETE", "/v1/tokens/" + id, null);
+                addRequest("- token " + id + " " + describe(token), api -> api.revokeToken(id, false));
             }
         });
         missing.forEach(token -> steps.add(new CreateTokenStep("+ token " + describe(token), token.toRequest())));
@@ -292,17 +276,32 @@ final class ApplyPlan {
     }
 
     private void revoke(String name, String role) {
-        addRequest("- operator " + name + " (" + role + ")", "DELETE", "/v1/operators/" + encode(name), null);
+        addRequest("- operator " + name + " (" + role + ")", api -> api.revokeOperator(name));
     }
 
-    private void planReplacement(String section, String path, JsonNode current, @Nullable JsonNode desired) {
-        if (desired == null || desired.equals(current)) {
+    private void planPolicy(@Nullable JsonNode desired, boolean tagsChange) {
+        if (desired == null || desired.equals(live.policy)) {
             return;
         }
         if (desired.equals(ClusterConfig.NONE)) {
-            addRequest("- " + section, "DELETE", path, null);
+            addRequest("- policy", FabricClient::removePolicy);
         } else {
-            addRequest((current.equals(ClusterConfig.NONE) ? "+ " : "~ ") + section, "PUT", path, desired);
+            AccessPolicy policy = Json.mapper().treeToValue(desired, AccessPolicy.class);
+            testablePolicy = tagsChange ? null : policy;
+            addRequest(live.policy.equals(ClusterConfig.NONE) ? "+ policy" : "~ policy", api -> api.setPolicy(policy));
+        }
+    }
+
+    private void planSignIn(@Nullable JsonNode desired) {
+        if (desired == null || desired.equals(live.signIn)) {
+            return;
+        }
+        if (desired.equals(ClusterConfig.NONE)) {
+            addRequest("- sign-in", FabricClient::removeIdentityProvider);
+        } else {
+            addRequest(
+                    live.signIn.equals(ClusterConfig.NONE) ? "+ sign-in" : "~ sign-in",
+                    api -> api.setIdentityProvider(Json.mapper().treeToValue(desired, IdentityProviderSettings.class)));
         }
     }
 }

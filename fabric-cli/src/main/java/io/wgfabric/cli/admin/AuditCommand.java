@@ -9,6 +9,9 @@ import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.AuditVerifier;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.storage.AtomicFiles;
+import io.wgfabric.core.wire.ApiResponses.AuditPage;
+import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.manager.client.Response;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +20,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -24,7 +28,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Implements {@code fabric audit}, which lists, follows and verifies the audit log. */
@@ -103,16 +106,15 @@ public final class AuditCommand extends ApiCommand {
     }
 
     private int list() throws IOException {
-        String query = AuditLogReader.query(nodeLog, limit) + (after == null ? "" : "&after=" + after);
-        JsonNode entries = client.call("GET", query, null).path("items");
-        printer.print(entries, () -> table(entries, printer.isWide()));
+        Response<AuditPage> page = client.api().readAuditLog(nodeLog, after, limit);
+        printer.print(page.json().path("items"), () -> table(page.value().items(), printer.isWide()));
         return 0;
     }
 
     private int verify() throws IOException {
         AuditLogReader reader = new AuditLogReader(nodeLog, 0);
         if (file == null) {
-            reader.readToEnd(client, line -> {});
+            reader.readToEnd(client.api(), line -> {});
         } else {
             reader.readFile(file, line -> {});
         }
@@ -145,10 +147,10 @@ public final class AuditCommand extends ApiCommand {
         try {
             while (!Thread.currentThread().isInterrupted()) {
                 try {
-                    reader.readToEnd(client, this::printEntry);
+                    reader.readToEnd(client.api(), this::printEntry);
                     saveCursor(reader);
                     failures = 0;
-                } catch (ControlException e) {
+                } catch (FabricClientException e) {
                     failures++;
                     if (e.isRejection() || failures > MAX_CONSECUTIVE_FAILURES) {
                         throw e;
@@ -188,9 +190,8 @@ public final class AuditCommand extends ApiCommand {
 
     /** Returns the cursor from which following starts: {@code limit} entries before the end. */
     private long tailCursor() throws IOException {
-        JsonNode items =
-                client.call("GET", AuditLogReader.query(nodeLog, limit), null).path("items");
-        return items.isEmpty() ? 0 : items.get(0).path("number").asLong() - 1;
+        List<AuditEntry> items = client.api().readAuditLog(nodeLog, null, limit).value().items();
+        return items.isEmpty() ? 0 : items.get(0).number() - 1;
     }
 
     private void printEntry(AuditLogReader.ExportLine line) {
@@ -205,25 +206,19 @@ public final class AuditCommand extends ApiCommand {
         printer.out().flush();
     }
 
-    static String table(JsonNode entries, boolean wide) {
-        List<String> fields = List.of("number", "time", "id", "from", "action", "subject", "outcome", "detail");
+    static String table(List<AuditEntry> entries, boolean wide) {
         List<String> header =
                 new ArrayList<>(List.of("NUMBER", "TIME", "ACTOR", "SOURCE", "ACTION", "SUBJECT", "OUTCOME", "DETAIL"));
         if (wide) {
             header.addAll(List.of("REVISION", "REQUEST", "MANAGER"));
         }
         TextTable table = TextTable.of(header);
-        for (JsonNode entry : entries) {
-            JsonNode actor = entry.path("actor");
-            List<String> row = new ArrayList<>();
-            for (String field : fields) {
-                row.add(TableCells.text(field.equals("id") || field.equals("from") ? actor : entry, field));
-            }
+        for (AuditEntry entry : entries) {
+            List<Object> row = new ArrayList<>(List.of(entry.number(), entry.time(), entry.actor().id()));
+            Stream.of(entry.actor().from(), entry.action(), entry.subject(), entry.outcome(), entry.detail())
+                    .forEach(cell -> row.add(TableCells.text(cell)));
             if (wide) {
-                row.addAll(List.of(
-                        TableCells.text(entry, "revision"),
-                        TableCells.text(entry, "request"),
-                        TableCells.text(entry, "manager")));
+                row.addAll(List.of(entry.revision(), entry.request(), TableCells.text(entry.manager())));
             }
             table.row(row);
         }
@@ -259,7 +254,7 @@ public final class AuditCommand extends ApiCommand {
             }
             ByteArrayOutputStream lines = new ByteArrayOutputStream();
             AuditLogReader reader = new AuditLogReader(nodeLog, after);
-            reader.readToEnd(client, line -> lines.writeBytes((line.json() + "\n").getBytes(StandardCharsets.UTF_8)));
+            reader.readToEnd(client.api(), line -> lines.writeBytes((line.json() + "\n").getBytes(StandardCharsets.UTF_8)));
             AtomicFiles.write(file, lines.toByteArray());
             AuditEntry newest = reader.verifier().last();
             String message = newest == null

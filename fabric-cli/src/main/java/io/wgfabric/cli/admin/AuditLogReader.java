@@ -2,15 +2,15 @@ package io.wgfabric.cli.admin;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.cli.support.ClientOptions;
 import io.wgfabric.core.AuditVerifier;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.ApiResponses.AuditPage;
+import io.wgfabric.manager.client.FabricClient;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import tools.jackson.core.JacksonException;
-import tools.jackson.databind.JsonNode;
 
 /** Reads the audit log from the managers, page by page, or from an export file, and verifies each entry. */
 final class AuditLogReader {
@@ -41,11 +41,6 @@ final class AuditLogReader {
         cursor = after;
     }
 
-    /** Returns the request path for at most {@code limit} of the latest entries. */
-    static String query(boolean nodeLog, int limit) {
-        return "/v1/audit?limit=" + limit + (nodeLog ? "&nodes=true" : "");
-    }
-
     AuditVerifier verifier() {
         return verifier;
     }
@@ -56,18 +51,16 @@ final class AuditLogReader {
      *
      * @throws BrokenChainException if an entry fails verification
      */
-    void readToEnd(ClientOptions client, LineHandler handler) throws IOException {
-        JsonNode items;
+    void readToEnd(FabricClient client, LineHandler handler) throws BrokenChainException {
+        AuditPage page;
         do {
-            JsonNode page = client.call("GET", query(nodeLog, PAGE_SIZE) + "&after=" + cursor, null);
-            items = page.path("items");
-            Bytes previousHash = Json.mapper().treeToValue(page.path("before"), Bytes.class);
-            for (JsonNode item : items) {
-                ExportLine line = new ExportLine(previousHash, Json.mapper().treeToValue(item, AuditEntry.class));
-                verifyAndHandle(line, handler);
-                previousHash = line.entry().hash();
+            page = client.readAuditLog(nodeLog, cursor, PAGE_SIZE).value();
+            Bytes previousHash = page.before();
+            for (AuditEntry entry : page.items()) {
+                verifyAndHandle(new ExportLine(previousHash, entry), handler);
+                previousHash = entry.hash();
             }
-        } while (items.size() == PAGE_SIZE);
+        } while (page.items().size() == PAGE_SIZE);
     }
 
     /** Reads an export file. */

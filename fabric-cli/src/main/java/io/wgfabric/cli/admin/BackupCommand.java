@@ -49,7 +49,7 @@ public final class BackupCommand implements Callable<Integer> {
             throw new IOException(file + " already exists; choose another file");
         }
         byte[] bytes;
-        try (InputStream in = client.open("/v1/backup")) {
+        try (InputStream in = client.api().openBackup()) {
             bytes = readWithTimeout(in);
         }
         Backup.Header header = Backup.parse(bytes).header();

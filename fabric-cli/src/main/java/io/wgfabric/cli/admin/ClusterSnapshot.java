@@ -1,8 +1,10 @@
 package io.wgfabric.cli.admin;
 
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.cli.admin.ClusterConfig.DnsConfig;
@@ -10,19 +12,23 @@ import io.wgfabric.cli.admin.ClusterConfig.MeshConfig;
 import io.wgfabric.cli.admin.ClusterConfig.NodeConfig;
 import io.wgfabric.cli.admin.ClusterConfig.TokenConfig;
 import io.wgfabric.cli.output.TimeFormat;
-import io.wgfabric.cli.support.ClientOptions;
-import java.io.IOException;
+import io.wgfabric.core.wire.AddressInfo;
+import io.wgfabric.core.wire.ApiResponses.DnsNameInfo;
+import io.wgfabric.core.wire.ApiResponses.DnsResponse;
+import io.wgfabric.core.wire.ApiResponses.MeshResponse;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.TokenInfo;
+import io.wgfabric.manager.client.FabricClient;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -34,8 +40,7 @@ final class ClusterSnapshot {
     final SortedMap<String, SortedSet<Address>> reservations = new TreeMap<>();
     final MeshConfig mesh;
 
-    /** The API representation of each node, by name. */
-    final SortedMap<String, JsonNode> nodes = new TreeMap<>();
+    final SortedMap<String, NodeInfo> nodes = new TreeMap<>();
 
     final DnsConfig dns;
 
@@ -43,42 +48,30 @@ final class ClusterSnapshot {
     final Map<String, TokenConfig> tokens = new LinkedHashMap<>();
 
     final SortedMap<String, String> operators = new TreeMap<>();
+
+    // Kept as received, so that an export omits no unknown field.
     final JsonNode policy;
     final JsonNode signIn;
 
-    ClusterSnapshot(ClientOptions client) throws IOException {
-        pools = client.list("/v1/ipam/pools")
-                .valueStream()
-                .map(row -> Prefix.parse(row.path("pool").asString()))
-                .toList();
-        for (JsonNode row : client.list("/v1/ipam/addresses")) {
-            String name = row.path("reservedFor").asString("");
-            if (!name.isEmpty() && !name.equals(GatewaySettings.RESERVED_NAME.text())) {
-                reservations
-                        .computeIfAbsent(name, key -> new TreeSet<>())
-                        .add(Address.parse(row.path("address").asString()));
+    ClusterSnapshot(FabricClient client) {
+        pools = client.listPools().value().stream().map(PoolUsage::pool).toList();
+        for (AddressInfo row : client.listAddresses().value()) {
+            NodeName name = row.reservedFor();
+            if (name != null && !name.equals(GatewaySettings.RESERVED_NAME)) {
+                reservations.computeIfAbsent(name.text(), key -> new TreeSet<>()).add(row.address());
             }
         }
-        JsonNode meshJson = client.call("GET", "/v1/mesh", null);
-        mesh = new MeshConfig(
-                meshJson.path("topology").asString(),
-                duration(meshJson.path("rotateEverySeconds")),
-                meshJson.path("presharedKeys").asBoolean());
-        client.list("/v1/nodes").forEach(node -> nodes.put(node.path("name").asString(), node));
-        dns = parseDns(client.call("GET", "/v1/dns", null));
-        client.list("/v1/tokens")
-                .valueStream()
-                .filter(token -> token.path("state").asString().equals("valid"))
-                .sorted(Comparator.comparing((JsonNode token) -> instant(token, "expires"))
-                        .reversed())
-                .forEach(token -> tokens.put(token.path("id").asString(), parseToken(token)));
-        client.list("/v1/operators")
-                .forEach(item -> operators.put(
-                        item.path("name").asString(), item.path("access").asString()));
-        policy = client.call("GET", "/v1/policy", null).optional("policy").orElse(ClusterConfig.NONE);
-        signIn = client.call("GET", "/v1/identity-provider", null)
-                .optional("provider")
-                .orElse(ClusterConfig.NONE);
+        MeshResponse settings = client.getMesh().value();
+        mesh = new MeshConfig(settings.topology(), duration(settings.rotateEverySeconds()), settings.presharedKeys());
+        client.listNodes().value().forEach(node -> nodes.put(node.name().text(), node));
+        dns = dnsConfig(client.getDns().value());
+        client.listTokens().value().stream()
+                .filter(token -> token.state().equals("valid"))
+                .sorted(Comparator.comparing(TokenInfo::expires).reversed())
+                .forEach(token -> tokens.put(token.id().text(), tokenConfig(token)));
+        client.listOperators().value().forEach(operator -> operators.put(operator.name(), operator.access()));
+        policy = client.getPolicy().json().optional("policy").orElse(ClusterConfig.NONE);
+        signIn = client.getIdentityProvider().json().optional("provider").orElse(ClusterConfig.NONE);
     }
 
     ClusterConfig export() {
@@ -91,71 +84,55 @@ final class ClusterSnapshot {
         return new ClusterConfig(pools, reservations, mesh, customized, dns, sorted, operators, policy, signIn);
     }
 
-    private NodeConfig nodeConfig(JsonNode node) {
-        boolean hub = node.path("hub").asBoolean();
-        SortedSet<Prefix> routes = prefixes(node, "routes");
+    private NodeConfig nodeConfig(NodeInfo node) {
+        boolean hub = node.forwarding().hub();
+        SortedSet<Prefix> routes = approvedRoutes(node);
         boolean sameSite = routes.stream()
                 .filter(route -> route.length() > 0)
                 .anyMatch(route -> nodes.values().stream()
                         .filter(other -> !other.equals(node))
-                        .flatMap(other -> prefixes(other, "routes").stream())
+                        .flatMap(other -> approvedRoutes(other).stream())
                         .anyMatch(other -> other.length() > 0 && other.overlaps(route)));
-        return new NodeConfig(tags(node), hub == isManager(node) ? null : hub, routes, sameSite);
+        return new NodeConfig(node.joining().tags(), hub == isManager(node) ? null : hub, routes, sameSite);
     }
 
-    static boolean isManager(JsonNode node) {
-        return node.path("role").asString().equals(Role.MGMT.text());
+    static boolean isManager(NodeInfo node) {
+        return node.role().equals(Role.MGMT.text());
     }
 
-    static SortedSet<String> tags(JsonNode row) {
-        return row.path("tags").valueStream().map(JsonNode::asString).collect(Collectors.toCollection(TreeSet::new));
+    static SortedSet<Prefix> approvedRoutes(NodeInfo node) {
+        return new TreeSet<>(Objects.requireNonNullElse(node.forwarding().routes(), List.<Prefix>of()));
     }
 
-    static SortedSet<Prefix> prefixes(JsonNode node, String field) {
-        return node.path(field)
-                .valueStream()
-                .map(item -> Prefix.parse(item.asString()))
-                .collect(Collectors.toCollection(TreeSet::new));
+    static List<Prefix> advertisedRoutes(NodeInfo node) {
+        return Objects.requireNonNullElse(node.forwarding().offeredRoutes(), List.of());
     }
 
-    private static DnsConfig parseDns(JsonNode response) {
+    private static DnsConfig dnsConfig(DnsResponse response) {
         SortedMap<String, SortedSet<String>> records = new TreeMap<>();
-        for (JsonNode name : response.path("names")) {
-            if (!name.path("node").asBoolean()) {
-                records.computeIfAbsent(name.path("name").asString(), key -> new TreeSet<>())
-                        .add(name.path("target").asString());
+        for (DnsNameInfo name : response.names()) {
+            if (!name.node()) {
+                records.computeIfAbsent(name.name().text(), key -> new TreeSet<>()).add(name.target());
             }
         }
         SortedMap<String, List<Endpoint>> upstreams = new TreeMap<>();
-        for (JsonNode upstream : response.path("upstreams")) {
-            upstreams.put(
-                    upstream.path("domain").asString(),
-                    upstream.path("servers")
-                            .valueStream()
-                            .map(item -> Endpoint.parse(item.asString()))
-                            .toList());
-        }
-        return new DnsConfig(response.path("domain").asString(), records, upstreams);
+        response.upstreams().forEach(upstream -> upstreams.put(upstream.domain(), upstream.servers()));
+        return new DnsConfig(response.domain(), records, upstreams);
     }
 
-    private static TokenConfig parseToken(JsonNode row) {
+    private static TokenConfig tokenConfig(TokenInfo token) {
         return new TokenConfig(
-                row.path("role").asString(),
-                row.path("uses").asInt(),
-                TimeFormat.formatExact(Duration.between(instant(row, "notBefore"), instant(row, "expires"))
-                        .toSeconds()),
-                tags(row),
-                row.path("address").stringValueOpt().map(Address::parse).orElse(null),
-                row.path("needsApproval").asBoolean(),
-                row.path("ephemeral").asBoolean(),
-                duration(row.path("graceSeconds")));
+                token.role(),
+                token.uses(),
+                duration(Duration.between(token.notBefore(), token.expires()).toSeconds()),
+                token.tags(),
+                token.address(),
+                token.needsApproval(),
+                token.ephemeral(),
+                duration(token.graceSeconds()));
     }
 
-    private static Instant instant(JsonNode row, String field) {
-        return Instant.parse(row.path(field).asString());
-    }
-
-    private static @Nullable String duration(JsonNode seconds) {
-        return seconds.isNumber() ? TimeFormat.formatExact(seconds.asLong()) : null;
+    private static @Nullable String duration(@Nullable Long seconds) {
+        return seconds == null ? null : TimeFormat.formatExact(seconds);
     }
 }

@@ -4,12 +4,17 @@ import io.wgfabric.cli.output.TableCells;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.WatchOption;
 import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
+import io.wgfabric.core.wire.StatusResponse.RaftInfo;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import tools.jackson.databind.JsonNode;
 
 /** Implements {@code fabric status}, which prints a summary of the cluster. */
 @Command(
@@ -23,68 +28,48 @@ public final class ClusterStatusCommand extends ApiCommand {
 
     @Override
     public Integer call() throws IOException {
-        return watchOption.show(
-                printer, () -> client.call("GET", "/v1/status", null), status -> format(status, printer.isWide()));
+        return watchOption.show(printer, () -> client.api().getStatus(), status -> format(status, printer.isWide()));
     }
 
-    static String format(JsonNode status, boolean wide) {
-        JsonNode nodes = status.path("nodes");
+    static String format(StatusResponse status, boolean wide) {
+        List<ManagerInfo> managers = TableCells.sortedByName(status.managers(), ManagerInfo::name);
         StringBuilder out = new StringBuilder();
-        appendField(out, "Cluster", TableCells.text(status, "cluster"));
-        appendField(
-                out,
-                "Served by",
-                TableCells.text(status.path("manager"), "name") + ", version " + TableCells.text(status, "version"));
-        appendField(out, "Leader", TableCells.text(status.path("leader"), "name"));
-        appendField(
-                out,
-                "Revision",
-                TableCells.text(status, "revision")
-                        + (status.path("stale").asBoolean(false) ? " (stale: not confirmed by a quorum)" : ""));
-        appendField(out, "Feature level", TableCells.text(status, "level") + upgradeHint(status));
-        appendField(out, "Epoch", TableCells.text(status, "epoch"));
-        appendField(out, "Sealing key", "generation " + TableCells.text(status, "sealingGeneration"));
-        if (status.path("time").has("trouble")) {
-            appendField(out, "Time", TableCells.text(status.path("time"), "trouble"));
+        appendField(out, "Cluster", status.cluster());
+        appendField(out, "Served by", status.manager().name() + ", version " + status.version());
+        appendField(out, "Leader", status.leader() == null ? null : status.leader().name());
+        String staleNote = Boolean.TRUE.equals(status.stale()) ? " (stale: not confirmed by a quorum)" : "";
+        appendField(out, "Revision", status.revision() + staleNote);
+        appendField(out, "Feature level", status.level() + upgradeHint(managers));
+        appendField(out, "Epoch", status.epoch());
+        appendField(out, "Sealing key", "generation " + status.sealingGeneration());
+        if (status.time().trouble() != null) {
+            appendField(out, "Time", status.time().trouble());
         }
-        appendField(
-                out,
-                "Digest",
-                TableCells.text(status, "digest")
-                        + (status.has("digestRevision")
-                                ? " at revision " + TableCells.text(status, "digestRevision")
-                                : ""));
-        appendField(out, "Pools", TableCells.join(status.path("pools")));
-        appendField(
-                out,
-                "Nodes",
-                nodes.path("total").asInt() + ": " + nodes.path("online").asInt() + " online, "
-                        + nodes.path("suspect").asInt() + " suspect, "
-                        + nodes.path("offline").asInt() + " offline, "
-                        + nodes.path("pending").asInt() + " pending, "
-                        + nodes.path("quarantined").asInt() + " quarantined");
-        appendField(out, "Tokens", TableCells.text(status, "tokens"));
+        String digestRevision = status.digestRevision() == null ? "" : " at revision " + status.digestRevision();
+        appendField(out, "Digest", TableCells.text(status.digest()) + digestRevision);
+        appendField(out, "Pools", TableCells.join(status.pools()));
+        String counts = Stream.of("online", "suspect", "offline", "pending", "quarantined")
+                .map(state -> status.nodes().getOrDefault(state, 0) + " " + state)
+                .collect(Collectors.joining(", "));
+        appendField(out, "Nodes", status.nodes().getOrDefault("total", 0) + ": " + counts);
+        appendField(out, "Tokens", status.tokens());
         List<String> header = new ArrayList<>(List.of("ID", "NAME", "ROLE", "STATUS", "API"));
         if (wide) {
-            JsonNode raft = status.path("raft");
+            RaftInfo raft = status.raft();
             appendField(
                     out,
                     "Raft",
-                    TableCells.text(raft, "role") + ", term " + TableCells.text(raft, "term") + ", committed "
-                            + TableCells.text(raft, "committed") + ", applied " + TableCells.text(raft, "applied"));
+                    raft.role() + ", term " + raft.term() + ", committed " + raft.committed() + ", applied "
+                            + raft.applied());
             header.addAll(List.of("VOTER", "SUPPORTS"));
         }
         TextTable table = TextTable.of(header);
-        for (JsonNode manager : TableCells.sortedByName(status.path("managers"))) {
-            List<String> row = new ArrayList<>();
-            for (String field : List.of("id", "name", "role", "status", "api")) {
-                row.add(TableCells.text(manager, field));
-            }
+        for (ManagerInfo manager : managers) {
+            List<Object> row = new ArrayList<>(List.of(
+                    manager.id(), manager.name(), manager.role(), manager.status(), TableCells.text(manager.api())));
             if (wide) {
-                boolean isVoter = status.path("voters")
-                        .valueStream()
-                        .anyMatch(voter -> voter.asString("").equals(row.get(0)));
-                row.addAll(List.of(isVoter ? "yes" : "no", "level " + TableCells.text(manager, "supports")));
+                boolean isVoter = status.voters().contains(manager.id().text());
+                row.addAll(List.of(isVoter ? "yes" : "no", "level " + manager.supports()));
             }
             table.row(row);
         }
@@ -92,24 +77,16 @@ public final class ClusterStatusCommand extends ApiCommand {
     }
 
     /** Lists the managers that hold the feature level back while others support a higher one. */
-    private static String upgradeHint(JsonNode status) {
-        int highest = 0;
-        for (JsonNode manager : status.path("managers")) {
-            highest = Math.max(highest, manager.path("supports").asInt());
-        }
-        List<String> outdated = new ArrayList<>();
-        for (JsonNode manager : TableCells.sortedByName(status.path("managers"))) {
-            int maxLevel = manager.path("supports").asInt();
-            if (maxLevel < highest) {
-                outdated.add(TableCells.text(manager, "name") + " supports " + maxLevel);
-            }
-        }
-        return outdated.isEmpty()
-                ? ""
-                : " (" + String.join(", ", outdated) + "; upgrade to reach level " + highest + ")";
+    private static String upgradeHint(List<ManagerInfo> managers) {
+        int highest = managers.stream().mapToInt(ManagerInfo::supports).max().orElse(0);
+        String outdated = managers.stream()
+                .filter(manager -> manager.supports() < highest)
+                .map(manager -> manager.name() + " supports " + manager.supports())
+                .collect(Collectors.joining(", "));
+        return outdated.isEmpty() ? "" : " (" + outdated + "; upgrade to reach level " + highest + ")";
     }
 
-    private static void appendField(StringBuilder out, String label, String value) {
-        out.append(label).append(" ".repeat(14 - label.length())).append(value).append('\n');
+    private static void appendField(StringBuilder out, String label, @Nullable Object value) {
+        out.append(label).append(" ".repeat(14 - label.length())).append(TableCells.text(value)).append('\n');
     }
 }

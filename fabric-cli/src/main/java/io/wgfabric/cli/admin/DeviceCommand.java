@@ -18,11 +18,13 @@ import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.codec.RecordCodec;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
-import io.wgfabric.core.wire.DeviceMessages.AddDeviceResponse;
 import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
 import io.wgfabric.core.wire.DeviceMessages.DeviceImportRequest;
 import io.wgfabric.core.wire.DeviceMessages.GatewayList;
 import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.NodeInfo.DeviceState;
+import io.wgfabric.manager.client.Response;
 import io.wgfabric.manager.devices.DeviceConfigWriter;
 import io.wgfabric.manager.devices.DeviceConfigWriter.Platform;
 import io.wgfabric.manager.devices.QrImage;
@@ -42,7 +44,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import tools.jackson.databind.JsonNode;
 
 /** Implements {@code fabric device}, which manages WireGuard clients that run no agent. */
 @Command(
@@ -145,8 +146,7 @@ public final class DeviceCommand {
                     sameSite,
                     ttl == null ? null : ttl.toSeconds(),
                     useExitNode);
-            DeviceConfig config = decode(client.call("POST", "/v1/devices", request), AddDeviceResponse.class)
-                    .config();
+            DeviceConfig config = client.api().addDevice(request).value().config();
             List<String> contents =
                     new DeviceConfigWriter(config, publicKey == null ? privateKey : null).render(platform);
             for (int i = 0; i < paths.size(); i++) {
@@ -213,10 +213,6 @@ public final class DeviceCommand {
         }
     }
 
-    private static <T> T decode(JsonNode response, Class<T> type) {
-        return RecordCodec.readResponse(response.toString().getBytes(StandardCharsets.UTF_8), type);
-    }
-
     @Command(
             name = "list",
             aliases = "ls",
@@ -226,24 +222,27 @@ public final class DeviceCommand {
     static final class ListCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode devices = client.list("/v1/nodes").removeIf(node -> !node.has("device"));
+            printer.print(client.api().listDevices(), ListCommand::table);
+            return 0;
+        }
+
+        private static String table(List<NodeInfo> devices) {
             Instant now = Instant.now();
             TextTable table = new TextTable(
                     "NAME", "STATUS", "ADDRESS", "GATEWAY", "HANDSHAKE", "RECEIVED/SENT", "ENDPOINT", "EXPIRES");
-            for (JsonNode node : TableCells.sortedByName(devices)) {
-                JsonNode state = node.path("device");
+            for (NodeInfo node : TableCells.sortedByName(devices, NodeInfo::name)) {
+                DeviceState state = Objects.requireNonNull(node.device());
                 table.row(
-                        TableCells.text(node, "name"),
-                        NodeCommand.colorStatus(TableCells.text(node, "status")),
-                        node.at("/addresses/0").asString(),
-                        TableCells.text(state, "gateway"),
-                        TimeFormat.formatRelative(node.path("lastSeen").asString(""), now),
+                        node.name(),
+                        NodeCommand.colorStatus(node.standing().status()),
+                        node.addresses().get(0),
+                        TableCells.text(state.gateway()),
+                        TimeFormat.formatRelative(node.lastSeen(), now),
                         NodeCommand.formatTraffic(node),
-                        TableCells.text(state, "endpoint"),
-                        TimeFormat.formatRelative(state.path("expires").asString(""), now));
+                        TableCells.text(state.endpoint()),
+                        TimeFormat.formatRelative(state.expires(), now));
             }
-            printer.print(devices, table::toString);
-            return 0;
+            return table.toString();
         }
     }
 
@@ -253,7 +252,7 @@ public final class DeviceCommand {
             description = "Permanently remove a device and revoke the join token that it used.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric device remove phone-1")
-    static final class RemoveCommand extends NodeCommand.NodeSubcommand {
+    static final class RemoveCommand extends ApiCommand {
         @Parameters(paramLabel = "DEVICE", description = "Device name or ID.")
         private String device = "";
 
@@ -265,12 +264,12 @@ public final class DeviceCommand {
 
         @Override
         public Integer call() throws IOException {
-            if (!call("GET", device, "", null).has("device")) {
+            if (client.api().getNode(device).value().device() == null) {
                 throw new IllegalArgumentException(device + " is not a device; use 'fabric node remove'");
             }
             confirmation.require("Permanently remove device " + device + "?");
             printer.print(
-                    call("DELETE", device, "?keep-token=" + keepToken, null),
+                    client.api().removeNode(device, null, keepToken).json(),
                     () -> "Removed device " + device + "; its configuration no longer works.\n");
             return 0;
         }
@@ -317,23 +316,20 @@ public final class DeviceCommand {
             if (newKey) {
                 confirmation.require("Disconnect every device until its configuration has the new key?");
             }
-            JsonNode gateways = nodes == null && host == null && port == null && !newKey
-                    ? client.call("GET", "/v1/gateways", null)
-                    : client.call(
-                            "PUT",
-                            "/v1/gateways",
-                            new SetGatewaysRequest(
-                                    nodes == null ? null : NodeCommand.noneToEmpty(nodes), host, port, newKey));
-            printer.print(gateways, () -> formatGateways(gateways));
+            Response<GatewayList> gateways = nodes == null && host == null && port == null && !newKey
+                    ? client.api().getGateways()
+                    : client.api().setGateways(new SetGatewaysRequest(
+                            nodes == null ? null : NodeCommand.noneToEmpty(nodes), host, port, newKey));
+            printer.print(gateways, DeviceCommand::formatGateways);
             return 0;
         }
     }
 
-    private static String formatGateways(JsonNode gateways) {
-        GatewaySettings shared = decode(gateways, GatewayList.class).shared();
+    private static String formatGateways(GatewayList gateways) {
+        GatewaySettings shared = gateways.shared();
         return shared == null
                 ? "No gateways yet; the managers become gateways when the first device is added.\n"
-                : "Gateways     " + TableCells.join(gateways.path("nodes")) + "\nEndpoint     " + shared.endpoint()
+                : "Gateways     " + TableCells.join(gateways.nodes()) + "\nEndpoint     " + shared.endpoint()
                         + "\nPublic key   " + shared.key() + "\nDNS server   "
                         + shared.addresses().get(0) + "\n";
     }
@@ -378,36 +374,30 @@ public final class DeviceCommand {
             WgQuickServerConfig server =
                     WgQuickServerConfig.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
             int count = server.peers().size();
-            JsonNode gateways = importBatch(server, 0);
+            Response<GatewayList> response = importBatch(server, 0);
             for (int imported = BATCH_SIZE; imported < count; imported += BATCH_SIZE) {
                 printer.note("Imported " + imported + " of " + count
                         + " peers. If the import fails, rerun the command to resume.");
                 importBatch(server, imported);
             }
             printer.print(
-                    gateways,
-                    () -> formatGateways(gateways) + "Imported " + count
+                    response,
+                    gateways -> formatGateways(gateways) + "Imported " + count
                             + " peers as devices. Stop the old server and forward its UDP port " + server.port()
                             + " to a gateway.\n");
             return 0;
         }
 
-        private JsonNode importBatch(WgQuickServerConfig server, int offset) throws IOException {
-            return client.call(
-                    "POST",
-                    "/v1/devices/import",
-                    new DeviceImportRequest(
-                            new SetGatewaysRequest(nodes, host, server.port(), null),
-                            server.privateKey(),
-                            server.pools(),
-                            server.addresses(),
-                            server.masquerades() && !noExit,
-                            server.peers()
-                                    .subList(
-                                            offset,
-                                            Math.min(
-                                                    offset + BATCH_SIZE,
-                                                    server.peers().size()))));
+        private Response<GatewayList> importBatch(WgQuickServerConfig server, int offset) throws IOException {
+            int end = Math.min(offset + BATCH_SIZE, server.peers().size());
+            DeviceImportRequest request = new DeviceImportRequest(
+                    new SetGatewaysRequest(nodes, host, server.port(), null),
+                    server.privateKey(),
+                    server.pools(),
+                    server.addresses(),
+                    server.masquerades() && !noExit,
+                    server.peers().subList(offset, end));
+            return client.api().importDevices(request);
         }
     }
 }

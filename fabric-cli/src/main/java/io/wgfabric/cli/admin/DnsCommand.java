@@ -1,7 +1,5 @@
 package io.wgfabric.cli.admin;
 
-import static io.wgfabric.cli.support.ClientOptions.encode;
-
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
@@ -11,14 +9,13 @@ import io.wgfabric.cli.output.TableCells;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.Subcommands;
-import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.ApiResponses.DnsNameInfo;
+import io.wgfabric.manager.client.FabricClient;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
-import tools.jackson.databind.JsonNode;
 
 /** Implements {@code fabric dns}, which manages the cluster's DNS names. */
 @Command(
@@ -35,39 +32,22 @@ import tools.jackson.databind.JsonNode;
 })
 public final class DnsCommand {
 
-    /** Base class of the subcommands that call the DNS API. */
-    abstract static class DnsSubcommand extends ApiCommand {
-        JsonNode call(String method, String path, @Nullable Object body) throws IOException {
-            return client.call(method, "/v1/dns" + path, body);
-        }
-    }
-
     @Command(
             name = "list",
             aliases = "ls",
             description = "List all DNS names. Each resolves with or without the cluster domain.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric dns list -o json")
-    static final class ListCommand extends DnsSubcommand {
+    static final class ListCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode dns = call("GET", "", null);
-            printer.print(dns, () -> {
+            printer.print(client.api().getDns(), dns -> {
                 TextTable table = new TextTable("NAME", "TYPE", "TARGET", "SOURCE");
-                for (JsonNode row : TableCells.sortedByName(dns.path("names"))) {
-                    table.row(
-                            row.path("name").asString() + "."
-                                    + dns.path("domain").asString(),
-                            row.path("type").asString(),
-                            row.path("target").asString(),
-                            row.path("node").asBoolean() ? "node" : "record");
+                for (DnsNameInfo row : TableCells.sortedByName(dns.names(), DnsNameInfo::name)) {
+                    table.row(row.name() + "." + dns.domain(), row.type(), row.target(), row.node() ? "node" : "record");
                 }
-                for (JsonNode upstream : dns.path("upstreams")) {
-                    table.row(
-                            upstream.path("domain").asString(),
-                            "NS",
-                            TableCells.join(upstream.path("servers")),
-                            "upstream");
+                for (DnsSettings.Upstream upstream : dns.upstreams()) {
+                    table.row(upstream.domain(), "NS", TableCells.join(upstream.servers()), "upstream");
                 }
                 return table.toString();
             });
@@ -80,7 +60,7 @@ public final class DnsCommand {
             description = "Add a DNS record. The name must not belong to a node, and may have multiple addresses.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric dns add db A 10.120.0.9", "  fabric dns add www CNAME web-1"})
-    static final class AddCommand extends DnsSubcommand {
+    static final class AddCommand extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "Record name without the domain, e.g. db.")
         private String name = "";
 
@@ -97,14 +77,11 @@ public final class DnsCommand {
                 throw new IllegalArgumentException(
                         "target " + target + " requires a record of type " + record.type() + ", not " + type);
             }
-            JsonNode dns = call("POST", "/records", new ApiRequests.AddDnsRecordRequest(record.name(), target));
-            printer.print(dns, () -> qualifiedName(name, dns) + " resolves to " + target + " on all nodes.\n");
+            printer.print(
+                    client.api().addDnsRecord(record.name(), target),
+                    dns -> name + "." + dns.domain() + " resolves to " + target + " on all nodes.\n");
             return 0;
         }
-    }
-
-    private static String qualifiedName(String name, JsonNode dns) {
-        return name + "." + dns.path("domain").asString();
     }
 
     @Command(
@@ -113,14 +90,13 @@ public final class DnsCommand {
             description = "Remove all DNS records with the given name.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric dns remove db")
-    static final class RemoveCommand extends DnsSubcommand {
+    static final class RemoveCommand extends ApiCommand {
         @Parameters(paramLabel = "NAME", description = "Record name without the domain, e.g. db.")
         private String name = "";
 
         @Override
         public Integer call() throws IOException {
-            JsonNode dns = call("DELETE", "/records/" + encode(name), null);
-            printer.print(dns, () -> "Removed " + qualifiedName(name, dns) + ".\n");
+            printer.print(client.api().removeDnsRecords(name), dns -> "Removed " + name + "." + dns.domain() + ".\n");
             return 0;
         }
     }
@@ -130,7 +106,7 @@ public final class DnsCommand {
             description = "Show or set the cluster's DNS domain.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric dns domain", "  fabric dns domain corp.example"})
-    static final class DomainCommand extends DnsSubcommand {
+    static final class DomainCommand extends ApiCommand {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "DOMAIN",
@@ -139,10 +115,8 @@ public final class DnsCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode dns = domain.isEmpty()
-                    ? call("GET", "", null)
-                    : call("PUT", "/domain", new ApiRequests.SetDomainRequest(domain.get(0)));
-            printer.print(dns, () -> dns.path("domain").asString() + "\n");
+            FabricClient api = client.api();
+            printer.print(domain.isEmpty() ? api.getDns() : api.setDnsDomain(domain.get(0)), dns -> dns.domain() + "\n");
             return 0;
         }
     }
@@ -155,7 +129,7 @@ public final class DnsCommand {
                 "  fabric dns upstream corp.example 10.3.1.53 10.3.1.54:5353",
                 "  fabric dns upstream corp.example none"
             })
-    static final class UpstreamCommand extends DnsSubcommand {
+    static final class UpstreamCommand extends ApiCommand {
         @Parameters(index = "0", paramLabel = "DOMAIN", description = "Private domain, e.g. corp.example.")
         private String domain = "";
 
@@ -175,9 +149,9 @@ public final class DnsCommand {
                             ? Endpoint.parse(server)
                             : new Endpoint(Address.parse(server), 53))
                     .toList();
-            JsonNode dns = call("PUT", "/upstreams", new DnsSettings.Upstream(domain, parsed));
+            DnsSettings.Upstream upstream = new DnsSettings.Upstream(domain, parsed);
             String resolvers = parsed.isEmpty() ? "their default DNS servers" : String.join(", ", servers);
-            printer.print(dns, () -> "Nodes now resolve " + domain + " through " + resolvers + ".\n");
+            printer.print(client.api().setDnsUpstream(upstream), dns -> "Nodes now resolve " + domain + " through " + resolvers + ".\n");
             return 0;
         }
     }

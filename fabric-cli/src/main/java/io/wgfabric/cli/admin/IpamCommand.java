@@ -1,9 +1,8 @@
 package io.wgfabric.cli.admin;
 
-import static io.wgfabric.cli.support.ClientOptions.encode;
-
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.output.TableCells;
 import io.wgfabric.cli.output.TextTable;
@@ -11,14 +10,17 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.PoolOptions;
 import io.wgfabric.cli.support.Subcommands;
-import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.AddressInfo;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.Response;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -36,54 +38,39 @@ import tools.jackson.databind.node.ObjectNode;
 })
 public final class IpamCommand {
 
-    /** Base class of the subcommands that call the IPAM API. */
-    abstract static class IpamSubcommand extends ApiCommand {
-        JsonNode list(String resource) throws IOException {
-            return client.list("/v1/ipam/" + resource);
-        }
-
-        JsonNode call(String method, String resource, @Nullable Object body) throws IOException {
-            return client.call(method, "/v1/ipam/" + resource, body);
-        }
-    }
-
     @Command(
             name = "list",
             aliases = "ls",
             description = "List address pools, and the addresses that are leased, reserved or in cool-down.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric ipam list -o json")
-    static final class ListCommand extends IpamSubcommand {
+    static final class ListCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
+            FabricClient api = client.api();
+            Response<List<PoolUsage>> pools = api.listPools();
+            Response<List<AddressInfo>> addresses = api.listAddresses();
             ObjectNode ipam = JsonNodeFactory.instance.objectNode();
-            ipam.set("pools", list("pools"));
-            ipam.set("addresses", list("addresses"));
-            printer.print(ipam, () -> table(ipam));
+            ipam.set("pools", pools.json());
+            ipam.set("addresses", addresses.json());
+            printer.print(ipam, () -> table(pools.value(), addresses.value()));
             return 0;
         }
 
-        private static String table(JsonNode ipam) {
+        private static String table(List<PoolUsage> poolRows, List<AddressInfo> addressRows) {
             TextTable pools = new TextTable("POOL", "SIZE", "LEASED", "RESERVED", "COOLDOWN");
-            for (JsonNode pool : ipam.path("pools")) {
-                pools.row(
-                        pool.path("pool").asString(),
-                        pool.path("size").asString(),
-                        pool.path("leased").asString(),
-                        pool.path("reserved").asString(),
-                        pool.path("resting").asString());
+            for (PoolUsage pool : poolRows) {
+                pools.row(pool.pool(), pool.size(), pool.leased(), pool.reserved(), pool.resting());
             }
             Instant now = Instant.now();
             TextTable addresses = new TextTable("ADDRESS", "STATE", "NODE", "RESERVED FOR", "AVAILABLE");
-            for (JsonNode row : ipam.path("addresses")) {
+            for (AddressInfo row : addressRows) {
                 addresses.row(
-                        row.path("address").asString(),
-                        TableCells.label(row.path("state").asString()),
-                        TableCells.text(row, "name"),
-                        row.path("reservedFor").isString()
-                                ? TableCells.text(row, "reservedFor")
-                                : TableCells.text(row, "token"),
-                        TimeFormat.formatRelative(row.path("usableFrom").asString(""), now));
+                        row.address(),
+                        TableCells.label(row.state()),
+                        TableCells.text(row.name()),
+                        TableCells.text(row.reservedFor() == null ? row.token() : row.reservedFor()),
+                        TimeFormat.formatRelative(row.usableFrom(), now));
             }
             return pools + "\n" + addresses;
         }
@@ -94,7 +81,7 @@ public final class IpamCommand {
             description = "Reserve an address for a node: its current holder, or the next node to join with that name.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric ipam reserve 10.120.0.9 --for db-1")
-    static final class ReserveCommand extends IpamSubcommand {
+    static final class ReserveCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "IP",
                 converter = TokenCommand.AddressConverter.class,
@@ -111,8 +98,7 @@ public final class IpamCommand {
         @Override
         public Integer call() throws IOException {
             NodeName node = new NodeName(name);
-            JsonNode row = call("POST", "reservations", new ApiRequests.ReserveAddressRequest(address, node));
-            printer.print(row, () -> "Reserved address " + address + " for node " + node + ".\n");
+            printer.print(client.api().reserveAddress(address, node), row -> "Reserved address " + address + " for node " + node + ".\n");
             return 0;
         }
     }
@@ -122,7 +108,7 @@ public final class IpamCommand {
             description = "Remove an address reservation, or end the cool-down of an unreserved address early.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric ipam release 10.120.0.9")
-    static final class ReleaseCommand extends IpamSubcommand {
+    static final class ReleaseCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "IP",
                 converter = TokenCommand.AddressConverter.class,
@@ -131,11 +117,9 @@ public final class IpamCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode row = call("DELETE", "addresses/" + encode(address.toString()), null);
             printer.print(
-                    row,
-                    () -> "Released address " + address + "; it is now "
-                            + TableCells.label(TableCells.text(row, "state")) + ".\n");
+                    client.api().releaseAddress(address),
+                    row -> "Released address " + address + "; it is now " + TableCells.label(row.state()) + ".\n");
             return 0;
         }
     }
@@ -145,7 +129,7 @@ public final class IpamCommand {
             description = "Add an address pool. It is used once the earlier pools are exhausted.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric ipam add-pool 100.65.0.0/16")
-    static final class AddPoolCommand extends IpamSubcommand {
+    static final class AddPoolCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "CIDR",
                 converter = PoolOptions.PrefixConverter.class,
@@ -155,11 +139,9 @@ public final class IpamCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode response = call("POST", "pools", new ApiRequests.AddPoolRequest(pool));
             printer.print(
-                    response,
-                    () -> "Added pool " + pool + " with "
-                            + response.path("size").asString() + " addresses.\n");
+                    client.api().addPool(Objects.requireNonNull(pool)),
+                    added -> "Added pool " + pool + " with " + added.size() + " addresses.\n");
             return 0;
         }
     }

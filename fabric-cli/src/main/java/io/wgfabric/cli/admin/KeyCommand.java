@@ -7,17 +7,18 @@ import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.Subcommands;
-import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.SigningKeyInfo;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Iterator;
 import java.util.stream.Stream;
+import java.util.List;
+import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
-import tools.jackson.databind.JsonNode;
 
 /** Implements {@code fabric key}, which manages the cluster's signing keys. */
 @Command(
@@ -57,8 +58,7 @@ public final class KeyCommand {
     static final class ListCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode keys = client.list("/v1/signing-keys");
-            printer.print(keys, () -> table(keys));
+            printer.print(client.api().listSigningKeys(), KeyCommand::table);
             return 0;
         }
     }
@@ -78,10 +78,9 @@ public final class KeyCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode row = client.call("POST", "/v1/signing-keys/" + key.text() + "/rotate", null);
             printer.print(
-                    row,
-                    () -> "Published key " + row.path("newest").asInt()
+                    client.api().rotateSigningKey(key),
+                    row -> "Published key " + row.newest()
                             + "; it becomes active in a few seconds. See 'fabric key list'.\n");
             return 0;
         }
@@ -106,42 +105,30 @@ public final class KeyCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode current = client.list("/v1/signing-keys")
-                    .valueStream()
-                    .filter(row -> row.path("key").asString().equals(key.text()))
+            SigningKeyInfo current = client.api().listSigningKeys().value().stream()
+                    .filter(row -> row.key().equals(key.text()))
                     .findFirst()
                     .orElseThrow();
-            int oldest = current.path("oldest").asInt();
-            int outdatedNodes = oldest < current.path("used").asInt()
-                    ? current.path("behind").asInt(0)
-                    : 0;
+            int outdatedNodes = current.oldest() < current.used() ? Objects.requireNonNullElse(current.behind(), 0) : 0;
             if (outdatedNodes > 0 && !confirmation.isPreconfirmed()) {
                 throw new IOException(
                         outdatedNodes + " node(s) may not have a certificate from the new CA and would have to rejoin;"
                                 + " wait until 'fabric key list' shows no outdated nodes, or rerun with --yes");
             }
             confirmation.require("Stop trusting everything signed by the old " + displayName(key) + " key?");
-            JsonNode row = client.call(
-                    "POST", "/v1/signing-keys/" + key.text() + "/retire", new ApiRequests.RetireKeyRequest(oldest));
-            printer.print(row, () -> "Only key " + row.path("used").asInt() + " is trusted now.\n");
+            printer.print(
+                    client.api().retireSigningKey(key, current.oldest()),
+                    row -> "Only key " + row.used() + " is trusted now.\n");
             return 0;
         }
     }
 
-    private static String table(JsonNode keys) {
+    private static String table(List<SigningKeyInfo> keys) {
         Instant now = Instant.now();
         TextTable table = new TextTable("KEY", "STATE", "ACTIVE", "OLDEST", "NEWEST", "SINCE", "OUTDATED NODES");
-        for (JsonNode key : keys) {
-            table.row(
-                    TableCells.label(key.path("key").asString()),
-                    TableCells.label(key.path("state").asString()),
-                    key.path("used").asInt(),
-                    key.path("oldest").asInt(),
-                    key.path("newest").asInt(),
-                    key.path("newest").asInt() == 1
-                            ? "-"
-                            : TimeFormat.formatRelative(key.path("since").asString(), now),
-                    key.path("behind").isInt() ? key.path("behind").asString() : "-");
+        for (SigningKeyInfo key : keys) {
+            String since = key.newest() == 1 ? "-" : TimeFormat.formatRelative(key.since(), now);
+            table.row(TableCells.label(key.key()), TableCells.label(key.state()), key.used(), key.oldest(), key.newest(), since, TableCells.text(key.behind()));
         }
         return table.toString();
     }

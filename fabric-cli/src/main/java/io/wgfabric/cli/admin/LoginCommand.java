@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import tools.jackson.databind.JsonNode;
 
 /**
  * Implements {@code fabric operator login}. It is not an {@code ApiCommand}, which a manager process could run, because
@@ -135,13 +134,10 @@ final class LoginCommand implements Callable<Integer> {
     }
 
     private void printLink() throws IOException {
-        JsonNode response = clientOptions.call("POST", "/v1/sign-in/links", null);
-        String link = response.path("link").asString();
         printer.print(
-                response,
-                () -> (Terminal.isStdoutTty()
-                                ? QrImage.of(link).map(QrImage::text).orElse("")
-                                : "") + "This one-time link signs you in to the web UI. It expires at "
-                        + response.path("expires").asString() + ":\n\n    " + link + "\n");
+                clientOptions.api().createSignInLink(),
+                signIn -> (Terminal.isStdoutTty() ? QrImage.of(signIn.link()).map(QrImage::text).orElse("") : "")
+                        + "This one-time link signs you in to the web UI. It expires at " + signIn.expires()
+                        + ":\n\n    " + signIn.link() + "\n");
     }
 }

@@ -6,14 +6,17 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.ApiResponses.MeshResponse;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.Response;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
-import tools.jackson.databind.JsonNode;
 
 /** Implements {@code fabric mesh}, which manages cluster-wide mesh settings. */
 @Command(
@@ -23,8 +26,6 @@ import tools.jackson.databind.JsonNode;
         footer = {"  fabric mesh show", "  fabric mesh set --rotate-every 30d"})
 @Subcommands({MeshCommand.ShowCommand.class, MeshCommand.SetCommand.class})
 public final class MeshCommand {
-    private static final String PATH = "/v1/mesh";
-
     public static final class TopologyConverter implements ITypeConverter<Topology> {
         @Override
         public Topology convert(String text) {
@@ -69,8 +70,7 @@ public final class MeshCommand {
     static final class ShowCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode mesh = client.call("GET", PATH, null);
-            printer.print(mesh, () -> format(mesh));
+            printer.print(client.api().getMesh(), MeshCommand::format);
             return 0;
         }
     }
@@ -111,37 +111,33 @@ public final class MeshCommand {
 
         @Override
         public Integer call() throws IOException {
-            boolean settingsChanged = topology != null || rotateEvery != null;
-            ApiRequests.SetPresharedKeysRequest pskRequest =
-                    presharedKeys == null ? null : new ApiRequests.SetPresharedKeysRequest(presharedKeys == Toggle.ON);
-            if (settingsChanged && pskRequest != null) {
-                var unused = updateSettings();
+            FabricClient api = client.api();
+            if (presharedKeys != null && (topology != null || rotateEvery != null)) {
+                updateSettings(api);
             }
-            JsonNode mesh =
-                    pskRequest == null ? updateSettings() : client.call("PUT", PATH + "/preshared-keys", pskRequest);
-            printer.print(mesh, () -> format(mesh));
+            printer.print(
+                    presharedKeys == null ? updateSettings(api) : api.setPresharedKeys(presharedKeys == Toggle.ON),
+                    MeshCommand::format);
             return 0;
         }
 
-        private JsonNode updateSettings() throws IOException {
-            JsonNode current = client.call("GET", PATH, null);
-            String newTopology = topology == null ? current.path("topology").asString() : topology.text();
-            JsonNode currentInterval = current.path("rotateEverySeconds");
-            long seconds = rotateEvery == null ? currentInterval.asLong(0) : rotateEvery.toSeconds();
-            return client.call(
-                    "PUT", PATH, new ApiRequests.MeshSettingsRequest(newTopology, seconds > 0 ? seconds : null));
+        private Response<MeshResponse> updateSettings(FabricClient api) {
+            MeshResponse current = api.getMesh().value();
+            String newTopology = topology == null ? current.topology() : topology.text();
+            long seconds = rotateEvery == null
+                    ? Objects.requireNonNullElse(current.rotateEverySeconds(), 0L)
+                    : rotateEvery.toSeconds();
+            return api.setMesh(new ApiRequests.MeshSettingsRequest(newTopology, seconds > 0 ? seconds : null));
         }
     }
 
-    private static String format(JsonNode mesh) {
-        JsonNode seconds = mesh.path("rotateEverySeconds");
-        long pendingNodes = mesh.path("toBeRotated").asLong();
-        return "Topology      " + mesh.path("topology").asString() + '\n' + "Hubs          "
-                + TableCells.join(mesh.path("hubs")) + '\n' + "Key rotation  "
-                + (seconds.isMissingNode()
-                        ? "on demand"
-                        : "every " + TimeFormat.formatDuration(Duration.ofSeconds(seconds.asLong())))
-                + '\n' + "PSKs          " + (mesh.path("presharedKeys").asBoolean() ? "on" : "off")
+    private static String format(MeshResponse mesh) {
+        Long seconds = mesh.rotateEverySeconds();
+        long pendingNodes = mesh.toBeRotated();
+        return "Topology      " + mesh.topology() + "\nHubs          " + TableCells.join(mesh.hubs())
+                + "\nKey rotation  "
+                + (seconds == null ? "on demand" : "every " + TimeFormat.formatDuration(Duration.ofSeconds(seconds)))
+                + "\nPSKs          " + (mesh.presharedKeys() ? "on" : "off")
                 + (pendingNodes == 0 ? "" : ", " + pendingNodes + " nodes pending key rotation") + '\n';
     }
 }

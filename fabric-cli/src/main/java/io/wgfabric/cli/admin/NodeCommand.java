@@ -1,7 +1,5 @@
 package io.wgfabric.cli.admin;
 
-import static io.wgfabric.cli.support.ClientOptions.encode;
-
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.output.AnsiColor;
@@ -14,14 +12,20 @@ import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.NodeNameCompleter;
 import io.wgfabric.cli.support.Subcommands;
-import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.NodeInfo.DeviceState;
+import io.wgfabric.core.wire.NodeInfo.HeartbeatInfo;
+import io.wgfabric.core.wire.NodeInfo.RoutingInfo;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.Response;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.Stack;
@@ -65,17 +69,6 @@ import tools.jackson.databind.node.JsonNodeFactory;
 })
 public final class NodeCommand {
 
-    /** Base class of the subcommands that call the node API. */
-    abstract static class NodeSubcommand extends ApiCommand {
-        JsonNode call(String method, String node, String action, @Nullable Object body) throws IOException {
-            return client.call(method, "/v1/nodes/" + encode(node) + action, body);
-        }
-
-        JsonNode list() throws IOException {
-            return client.list("/v1/nodes");
-        }
-    }
-
     @Command(
             name = "list",
             aliases = "ls",
@@ -98,13 +91,13 @@ public final class NodeCommand {
         public Integer call() throws IOException {
             return watchOption.show(
                     printer,
-                    () -> client.list(all ? "/v1/nodes?all=true" : "/v1/nodes"),
+                    () -> all ? client.api().listNodesIncludingRemoved() : client.api().listNodes(),
                     nodes -> quiet ? names(nodes) : table(nodes, printer.isWide()));
         }
 
-        private static String names(JsonNode nodes) {
-            return TableCells.sortedByName(nodes).stream()
-                    .map(node -> TableCells.text(node, "name") + "\n")
+        private static String names(List<NodeInfo> nodes) {
+            return TableCells.sortedByName(nodes, NodeInfo::name).stream()
+                    .map(node -> node.name() + "\n")
                     .collect(Collectors.joining());
         }
     }
@@ -114,7 +107,7 @@ public final class NodeCommand {
             description = "Show the details of a node.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node show web-1", "  fabric node show web-1 -o json"})
-    static final class ShowCommand extends NodeSubcommand {
+    static final class ShowCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
@@ -123,7 +116,7 @@ public final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode row = call("GET", node, "?all=true", null);
+            JsonNode row = client.api().getNodeIncludingRemoved(node).json();
             printer.print(row, () -> YamlCodec.format(row));
             return 0;
         }
@@ -134,7 +127,7 @@ public final class NodeCommand {
             description = "Approve a pending node.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric node approve web-1")
-    static final class ApproveCommand extends NodeSubcommand {
+    static final class ApproveCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
@@ -143,8 +136,7 @@ public final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode row = call("POST", node, "/approve", null);
-            printer.print(row, () -> "Approved node " + name(row) + ".\n");
+            printer.print(client.api().approveNode(node), row -> "Approved node " + row.name() + ".\n");
             return 0;
         }
     }
@@ -157,7 +149,7 @@ public final class NodeCommand {
                 "  fabric node quarantine web-1 --reason \"laptop lost\"",
                 "  fabric node quarantine web-1 --reason \"suspicious traffic\" --for 2h",
             })
-    static final class QuarantineCommand extends NodeSubcommand {
+    static final class QuarantineCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
@@ -180,12 +172,10 @@ public final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            ApiRequests.QuarantineRequest body =
-                    new ApiRequests.QuarantineRequest(reason, duration == null ? null : duration.toSeconds());
-            JsonNode row = call("POST", node, "/quarantine", body);
-            String until =
-                    duration == null ? "" : " until " + row.path("statusUntil").asString();
-            printer.print(row, () -> "Quarantined node " + name(row) + until + ": " + reason + "\n");
+            printer.print(client.api().quarantineNode(node, reason, duration), row -> {
+                String until = duration == null ? "" : " until " + Objects.toString(row.standing().statusUntil(), "");
+                return "Quarantined node " + row.name() + until + ": " + reason + "\n";
+            });
             return 0;
         }
     }
@@ -195,7 +185,7 @@ public final class NodeCommand {
             description = "Release a node from quarantine.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric node release web-1")
-    static final class ReleaseCommand extends NodeSubcommand {
+    static final class ReleaseCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
@@ -204,8 +194,7 @@ public final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode row = call("POST", node, "/release", null);
-            printer.print(row, () -> "Released node " + name(row) + " from quarantine.\n");
+            printer.print(client.api().releaseNode(node), row -> "Released node " + row.name() + " from quarantine.\n");
             return 0;
         }
     }
@@ -215,7 +204,7 @@ public final class NodeCommand {
             description = "Rotate a node's WireGuard keys without packet loss.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric node rotate web-1")
-    static final class RotateCommand extends NodeSubcommand {
+    static final class RotateCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
@@ -224,10 +213,7 @@ public final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode row = call("POST", node, "/rotate", null);
-            printer.print(
-                    row,
-                    () -> "Started key rotation for node " + name(row) + "; run 'fabric node show " + name(row)
+            printer.print(client.api().rotateNodeKeys(node), row -> "Started key rotation for node " + row.name() + "; run 'fabric node show " + row.name()
                             + "' to see its progress.\n");
             return 0;
         }
@@ -239,7 +225,7 @@ public final class NodeCommand {
                     + " automatically. They keep their names and addresses.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node readmit web-1", "  fabric node readmit --all    after a long manager outage"})
-    static final class ReadmitCommand extends NodeSubcommand {
+    static final class ReadmitCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
@@ -255,27 +241,30 @@ public final class NodeCommand {
             if (all != nodes.isEmpty()) {
                 throw new IllegalArgumentException("specify either node names or --all");
             }
-            ArrayNode renewed = JsonNodeFactory.instance.arrayNode();
-            for (String node : all ? offlinePeerIds() : nodes) {
-                renewed.add(call("POST", node, "/renew", null));
+            FabricClient api = client.api();
+            ArrayNode json = JsonNodeFactory.instance.arrayNode();
+            List<NodeInfo> renewed = new ArrayList<>();
+            for (String node : all ? offlinePeerIds(api) : nodes) {
+                Response<NodeInfo> response = api.renewNode(node);
+                json.add(response.json());
+                renewed.add(response.value());
             }
-            printer.print(renewed, () -> format(renewed));
+            printer.print(json, () -> format(renewed));
             return 0;
         }
 
-        private List<String> offlinePeerIds() throws IOException {
-            return list().valueStream()
-                    .filter(node -> node.path("role").asString().equals("peer")
-                            && node.path("status").asString().equals("offline"))
-                    .map(node -> node.path("id").asString())
+        private static List<String> offlinePeerIds(FabricClient api) {
+            return api.listNodes().value().stream()
+                    .filter(node -> node.role().equals("peer") && node.standing().status().equals("offline"))
+                    .map(node -> node.id().text())
                     .toList();
         }
 
-        private static String format(JsonNode renewed) {
+        private static String format(List<NodeInfo> renewed) {
             return renewed.isEmpty()
                     ? "No peers are offline.\n"
-                    : renewed.valueStream()
-                            .map(row -> "Readmitted node " + name(row) + "; it reconnects when its agent runs.\n")
+                    : renewed.stream()
+                            .map(row -> "Readmitted node " + row.name() + "; it reconnects when its agent runs.\n")
                             .collect(Collectors.joining());
         }
     }
@@ -285,7 +274,7 @@ public final class NodeCommand {
             description = "Rename a node. It keeps its addresses and reservations.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric node rename web-1 web-old")
-    static final class RenameCommand extends NodeSubcommand {
+    static final class RenameCommand extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "Node name or ID.")
         private String node = "";
 
@@ -295,8 +284,7 @@ public final class NodeCommand {
         @Override
         public Integer call() throws IOException {
             NodeName newName = new NodeName(name);
-            JsonNode row = call("PUT", node, "/name", new ApiRequests.RenameNodeRequest(newName));
-            printer.print(row, () -> "Renamed node " + node + " to " + newName + ".\n");
+            printer.print(client.api().renameNode(node, newName), row -> "Renamed node " + node + " to " + newName + ".\n");
             return 0;
         }
     }
@@ -325,7 +313,7 @@ public final class NodeCommand {
             preprocessor = TagRemovalPreprocessor.class,
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node tag web-1", "  fabric node tag web-1 +web -test"})
-    static final class TagCommand extends NodeSubcommand {
+    static final class TagCommand extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "Node name or ID.")
         private String node = "";
 
@@ -337,10 +325,10 @@ public final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode row = call("GET", node, "", null);
+            FabricClient api = client.api();
+            Response<NodeInfo> response = api.getNode(node);
             if (!changes.isEmpty()) {
-                SortedSet<String> tags = new TreeSet<>();
-                row.path("tags").forEach(tag -> tags.add(tag.asString()));
+                SortedSet<String> tags = new TreeSet<>(response.value().joining().tags());
                 for (String change : changes) {
                     String tag = change.replaceFirst("^[+" + TagRemovalPreprocessor.MARKER + "]", "");
                     if (change.startsWith("+") && !tag.isEmpty()) {
@@ -350,11 +338,10 @@ public final class NodeCommand {
                                 + "': use +TAG to add a tag to node " + node + ", or -TAG to remove an existing one");
                     }
                 }
-                row = call("PUT", node, "/tags", new ApiRequests.SetTagsRequest(tags));
+                response = api.setTags(node, tags);
             }
-            JsonNode result = row;
             printer.print(
-                    result, () -> "Tags of node " + name(result) + ": " + TableCells.join(result.path("tags")) + "\n");
+                    response, row -> "Tags of node " + row.name() + ": " + TableCells.join(row.joining().tags()) + "\n");
             return 0;
         }
     }
@@ -365,7 +352,7 @@ public final class NodeCommand {
                     + " have no direct tunnel. Managers are hubs by default.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric node hub gw-1", "  fabric node hub m3 --off"})
-    static final class HubCommand extends NodeSubcommand {
+    static final class HubCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
@@ -377,8 +364,7 @@ public final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode row = call("PUT", node, "/hub", new ApiRequests.SetHubRequest(!off));
-            printer.print(row, () -> "Node " + name(row) + (off ? " is not a hub.\n" : " is a hub.\n"));
+            printer.print(client.api().setHub(node, !off), row -> "Node " + row.name() + (off ? " is not a hub.\n" : " is a hub.\n"));
             return 0;
         }
     }
@@ -392,7 +378,7 @@ public final class NodeCommand {
                 "  fabric node routes gw-1 --approve 192.168.7.0/24",
                 "  fabric node routes gw-1 --approve none",
             })
-    static final class RoutesCommand extends NodeSubcommand {
+    static final class RoutesCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
@@ -413,33 +399,19 @@ public final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode row = approved == null
-                    ? call("GET", node, "", null)
-                    : call(
-                            "PUT",
-                            node,
-                            "/routes?same-site=" + sameSite,
-                            new ApiRequests.SetRoutesRequest(noneToEmpty(approved).stream()
-                                    .map(Prefix::parse)
-                                    .toList()));
-            printer.print(row, () -> formatRoutes(row));
+            List<Prefix> routes = approved == null ? null : noneToEmpty(approved).stream().map(Prefix::parse).toList();
+            printer.print(
+                    routes == null ? client.api().getNode(node) : client.api().approveRoutes(node, routes, sameSite),
+                    row -> formatRoutes(row.forwarding()));
             return 0;
         }
 
-        private static String formatRoutes(JsonNode row) {
-            Set<String> approvedRoutes = new HashSet<>();
-            row.path("routes").valueStream().forEach(subnet -> approvedRoutes.add(subnet.asString()));
-            Set<String> standby = row.path("standbyRoutes")
-                    .valueStream()
-                    .map(JsonNode::asString)
-                    .collect(Collectors.toSet());
+        private static String formatRoutes(RoutingInfo routing) {
+            List<Prefix> approvedRoutes = Objects.requireNonNullElse(routing.routes(), List.of());
+            List<Prefix> standby = Objects.requireNonNullElse(routing.standbyRoutes(), List.of());
             TextTable table = new TextTable("SUBNET", "APPROVED");
-            for (JsonNode subnet : row.path("offeredRoutes")) {
-                table.row(
-                        subnet.asString(),
-                        standby.contains(subnet.asString())
-                                ? "yes (standby)"
-                                : approvedRoutes.contains(subnet.asString()) ? "yes" : "no");
+            for (Prefix subnet : Objects.requireNonNullElse(routing.offeredRoutes(), List.<Prefix>of())) {
+                table.row(subnet, standby.contains(subnet) ? "yes (standby)" : approvedRoutes.contains(subnet) ? "yes" : "no");
             }
             return table.toString();
         }
@@ -460,7 +432,7 @@ public final class NodeCommand {
                 "  fabric node remove web-1 --reason \"disk failure\" --yes",
                 "  fabric node remove web-1 --keep-token"
             })
-    static final class RemoveCommand extends NodeSubcommand {
+    static final class RemoveCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
@@ -485,16 +457,11 @@ public final class NodeCommand {
         @Override
         public Integer call() throws IOException {
             confirmation.require("Permanently remove node " + node + "?");
-            String query = "?keep-token=" + keepToken + (reason == null ? "" : "&reason=" + encode(reason));
-            JsonNode response = call("DELETE", node, query, null);
             printer.print(
-                    response, () -> "Removed node " + node + (keepToken ? ".\n" : " and revoked its join token.\n"));
+                    client.api().removeNode(node, reason, keepToken).json(),
+                    () -> "Removed node " + node + (keepToken ? ".\n" : " and revoked its join token.\n"));
             return 0;
         }
-    }
-
-    private static String name(JsonNode row) {
-        return row.path("name").asString();
     }
 
     private static final List<String> WIDE_COLUMNS = List.of(
@@ -509,7 +476,7 @@ public final class NodeCommand {
             "JOINED",
             "RECEIVED/SENT");
 
-    public static String table(JsonNode nodes, boolean wide) {
+    public static String table(List<NodeInfo> nodes, boolean wide) {
         Instant now = Instant.now();
         List<String> header =
                 new ArrayList<>(List.of("ID", "NAME", "ROLE", "STATUS", "ADDRESSES", "LAST SEEN", "ROTATION"));
@@ -517,26 +484,27 @@ public final class NodeCommand {
             header.addAll(WIDE_COLUMNS);
         }
         TextTable table = TextTable.of(header);
-        for (JsonNode node : TableCells.sortedByName(nodes)) {
+        for (NodeInfo node : TableCells.sortedByName(nodes, NodeInfo::name)) {
             List<Object> row = new ArrayList<>(List.of(
-                    node.path("id").asString(),
-                    name(node),
-                    TableCells.role(node),
-                    colorStatus(node.path("status").asString()),
-                    TableCells.join(node.path("addresses")),
-                    TimeFormat.formatRelative(node.path("lastSeen").asString(""), now),
-                    TableCells.text(node, "rotation")));
+                    node.id(),
+                    node.name(),
+                    TableCells.role(node.role()),
+                    colorStatus(node.standing().status()),
+                    TableCells.join(node.addresses()),
+                    TimeFormat.formatRelative(node.lastSeen(), now),
+                    TableCells.text(node.rotation())));
             if (wide) {
+                Optional<HeartbeatInfo> heartbeat = Optional.ofNullable(node.heard());
                 row.addAll(List.of(
-                        TimeFormat.formatRelative(node.path("statusSince").asString(""), now),
-                        TableCells.text(node, "cause"),
-                        TableCells.text(node, "version"),
-                        TableCells.text(node, "backend"),
-                        TableCells.text(node, "peers"),
-                        TableCells.text(node, "from"),
-                        TableCells.text(node, "applied"),
-                        TableCells.join(node.path("tags")),
-                        TimeFormat.formatRelative(node.path("joined").asString(""), now),
+                        TimeFormat.formatRelative(node.standing().statusSince(), now),
+                        TableCells.text(node.standing().cause()),
+                        TableCells.text(heartbeat.map(HeartbeatInfo::version).orElse(null)),
+                        TableCells.text(heartbeat.map(HeartbeatInfo::backend).orElse(null)),
+                        TableCells.text(heartbeat.map(HeartbeatInfo::peers).orElse(null)),
+                        TableCells.text(heartbeat.map(HeartbeatInfo::from).orElse(null)),
+                        TableCells.text(heartbeat.map(HeartbeatInfo::applied).orElse(null)),
+                        TableCells.join(node.joining().tags()),
+                        TimeFormat.formatRelative(node.joining().joined(), now),
                         formatTraffic(node)));
             }
             table.row(row);
@@ -545,12 +513,15 @@ public final class NodeCommand {
     }
 
     /** Formats a node's traffic counters as received/sent, or as a dash if there are none. */
-    static String formatTraffic(JsonNode node) {
-        JsonNode counts = node.path(node.has("device") ? "device" : "traffic");
-        return counts.isObject()
-                ? TableCells.bytes(counts.path("receivedBytes").asLong()) + "/"
-                        + TableCells.bytes(counts.path("sentBytes").asLong())
-                : "-";
+    static String formatTraffic(NodeInfo node) {
+        DeviceState device = node.device();
+        if (device != null) {
+            return TableCells.bytes(device.receivedBytes()) + "/" + TableCells.bytes(device.sentBytes());
+        }
+        return Optional.ofNullable(node.heard())
+                .map(HeartbeatInfo::traffic)
+                .map(traffic -> TableCells.bytes(traffic.receivedBytes()) + "/" + TableCells.bytes(traffic.sentBytes()))
+                .orElse("-");
     }
 
     static Object colorStatus(String status) {

@@ -1,12 +1,9 @@
 package io.wgfabric.cli.admin;
 
-import static io.wgfabric.cli.support.ClientOptions.encode;
-
 import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ApiCommand;
-import io.wgfabric.cli.support.ClientOptions;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
@@ -14,7 +11,10 @@ import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.CreateOperatorResponse;
 import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.NewOperator;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -85,20 +84,18 @@ public final class OperatorCommand {
             if (outputFile != null && Files.exists(outputFile)) {
                 throw new IOException(outputFile + " already exists; choose another file");
             }
-            CreationResult result = create(client, name, access, outputFile);
-            CreateOperatorResponse created = result.operator();
+            NewOperator created = create(client.api(), name, access, outputFile);
             ObjectNode output = JsonNodeFactory.instance.objectNode();
             output.put("id", created.id().text()).put("name", created.name()).put("access", created.access());
             String summary =
                     "Created operator " + created.name() + " (" + created.id() + ") with role " + created.access();
             if (outputFile == null) {
-                JsonNode contents = Json.mapper().valueToTree(result.file());
-                output.set("file", contents);
+                output.set("file", Json.mapper().readTree(created.file()));
                 printer.print(
                         output,
                         () -> summary
                                 + ".\nSave this credential file for 'fabric context add'; it cannot be shown again:\n\n"
-                                + Json.mapper().writeValueAsString(contents) + "\n");
+                                + created.file() + "\n");
             } else {
                 output.put("out", outputFile.toString());
                 printer.print(
@@ -110,32 +107,24 @@ public final class OperatorCommand {
         }
     }
 
-    record CreationResult(CreateOperatorResponse operator, OperatorFile file) {}
-
     /**
      * Creates an operator, and revokes it if its credential file cannot be written, so that no orphaned credential
      * stays valid.
      *
      * @param outputFile the file to write; null for none
      */
-    static CreationResult create(ClientOptions client, String name, AccessLevel access, @Nullable Path outputFile)
+    static NewOperator create(FabricClient client, String name, AccessLevel access, @Nullable Path outputFile)
             throws IOException {
-        OperatorCredential credential = OperatorCredential.generate();
-        ApiRequests.CreateOperatorRequest body =
-                new ApiRequests.CreateOperatorRequest(credential.id(), name, access.text(), credential.hash());
-        CreateOperatorResponse created =
-                Json.mapper().treeToValue(client.call("POST", "/v1/operators", body), CreateOperatorResponse.class);
-        OperatorFile file =
-                new OperatorFile(created.cluster(), created.managers(), created.authority(), credential.reveal());
+        NewOperator created = client.createOperator(name, access).value();
         try {
             if (outputFile != null) {
-                AtomicFiles.write(outputFile, Json.mapper().writeValueAsBytes(file));
+                AtomicFiles.write(outputFile, created.file().getBytes(StandardCharsets.UTF_8));
             }
         } catch (IOException e) {
-            var unused = client.call("DELETE", "/v1/operators/" + created.id(), null);
+            client.revokeOperator(created.id().text());
             throw e;
         }
-        return new CreationResult(created, file);
+        return created;
     }
 
     @Command(
@@ -147,15 +136,9 @@ public final class OperatorCommand {
     static final class ListCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode operators = client.list("/v1/operators");
-            printer.print(operators, () -> {
+            printer.print(client.api().listOperators(), operators -> {
                 TextTable table = new TextTable("ID", "NAME", "ROLE");
-                for (JsonNode operator : operators) {
-                    table.row(
-                            operator.path("id").asString(),
-                            operator.path("name").asString(),
-                            operator.path("access").asString());
-                }
+                operators.forEach(operator -> table.row(operator.id(), operator.name(), operator.access()));
                 return table.toString();
             });
             return 0;
@@ -177,8 +160,7 @@ public final class OperatorCommand {
         @Override
         public Integer call() throws IOException {
             confirmation.require("Permanently revoke the credential of " + name + "?");
-            JsonNode response = client.call("DELETE", "/v1/operators/" + encode(name), null);
-            printer.print(response, () -> "Revoked operator " + name + ".\n");
+            printer.print(client.api().revokeOperator(name).json(), () -> "Revoked operator " + name + ".\n");
             return 0;
         }
     }

@@ -1,16 +1,22 @@
 package io.wgfabric.cli.admin;
 
-import static io.wgfabric.cli.support.ClientOptions.encode;
-
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.core.wire.ApiResponses.PolicyImpact;
+import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
+import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
+import io.wgfabric.core.wire.ApiResponses.UnfilteredNode;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.Response;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -34,17 +40,8 @@ import tools.jackson.databind.JsonNode;
     PolicyCommand.RevertCommand.class
 })
 public final class PolicyCommand {
-    private static final String PATH = "/v1/policy";
-
     /** The largest policy that the managers accept, in bytes. */
     private static final long MAX_BYTES = 64 << 10;
-
-    /** Base class of the subcommands that call the policy API. */
-    abstract static class PolicySubcommand extends ApiCommand {
-        JsonNode call(String method, String path, @Nullable Object body) throws IOException {
-            return client.call(method, PATH + path, body);
-        }
-    }
 
     private static AccessPolicy read(Path file) throws IOException {
         return YamlCodec.convert(YamlCodec.read(file, MAX_BYTES, "rules"), AccessPolicy.class, file);
@@ -55,21 +52,21 @@ public final class PolicyCommand {
             description = "Apply an access policy if its tests pass. Traffic that no rule allows is denied.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric policy set policy.yaml")
-    static final class SetCommand extends PolicySubcommand {
+    static final class SetCommand extends ApiCommand {
         @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/POLICY.md.")
         private Path file = Path.of("");
 
         @Override
         public Integer call() throws IOException {
-            JsonNode effect = call("PUT", "", read(file));
-            printer.print(effect, () -> "Applied the policy: " + formatSummary(effect));
+            AccessPolicy policy = read(file);
+            printer.print(client.api().setPolicy(policy), effect -> "Applied the policy: " + formatSummary(effect));
             return 0;
         }
     }
 
-    private static String formatSummary(JsonNode effect) {
-        int tests = effect.path("tests").asInt();
-        return pluralize(effect.path("rules").asInt(), "rule")
+    private static String formatSummary(PolicyImpact effect) {
+        int tests = effect.tests();
+        return pluralize(effect.rules(), "rule")
                 + (tests == 0 ? "" : ", " + pluralize(tests, "test") + " passed") + ".\n" + formatImpact(effect);
     }
 
@@ -77,11 +74,11 @@ public final class PolicyCommand {
         return number + " " + noun + (number == 1 ? "" : "s");
     }
 
-    private static String formatImpact(JsonNode effect) {
-        return effect.path("pairs").isMissingNode()
+    private static String formatImpact(PolicyImpact effect) {
+        return effect.pairs() == null
                 ? ""
-                : "Access is reduced for " + effect.path("closed") + " of " + effect.path("pairs")
-                        + " node pairs and extended for " + effect.path("opened") + ".\n";
+                : "Access is reduced for " + effect.closed() + " of " + effect.pairs()
+                        + " node pairs and extended for " + effect.opened() + ".\n";
     }
 
     @Command(
@@ -89,17 +86,18 @@ public final class PolicyCommand {
             description = "Run a policy's tests and show its impact without applying it.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric policy test policy.yaml")
-    static final class TestCommand extends PolicySubcommand {
+    static final class TestCommand extends ApiCommand {
         @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/POLICY.md.")
         private Path file = Path.of("");
 
         @Override
         public Integer call() throws IOException {
-            JsonNode effect = call("POST", "/test", read(file));
-            JsonNode failures = effect.path("failures");
-            printer.print(effect, () -> {
+            AccessPolicy policy = read(file);
+            Response<PolicyImpact> response = client.api().testPolicy(policy);
+            List<String> failures = response.value().failures();
+            printer.print(response, effect -> {
                 StringBuilder text = new StringBuilder();
-                failures.forEach(failure -> text.append(failure.asString()).append('\n'));
+                failures.forEach(failure -> text.append(failure).append('\n'));
                 return text + (failures.isEmpty() ? "The policy is valid: " + formatSummary(effect) : "");
             });
             return failures.isEmpty() ? 0 : 1;
@@ -112,29 +110,24 @@ public final class PolicyCommand {
                     + " set', and any nodes that do not enforce it.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric policy show > policy.yaml")
-    static final class ShowCommand extends PolicySubcommand {
+    static final class ShowCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode response = call("GET", "", null);
-            printer.print(response, () -> format(response));
+            Response<PolicyResponse> response = client.api().getPolicy();
+            printer.print(response, active -> format(active, response.json().path("policy")));
             return 0;
         }
 
-        private static String format(JsonNode response) {
-            JsonNode policy = response.path("policy");
-            if (policy.isMissingNode()) {
+        /** @param policy the policy as received, so that the output omits no unknown field */
+        private static String format(PolicyResponse active, JsonNode policy) {
+            if (active.policy() == null) {
                 return "# No policy is set: all traffic between nodes is allowed.\n";
             }
             StringBuilder text = new StringBuilder(512);
-            text.append("# version ").append(response.path("version"));
-            text.append(", set by ").append(response.path("by").asString());
-            text.append(" at ").append(response.path("since").asString()).append('\n');
-            response.path("unfiltered")
-                    .forEach(node -> text.append("# ")
-                            .append(node.path("name").asString())
-                            .append(" does not enforce the policy: ")
-                            .append(node.path("why").asString())
-                            .append('\n'));
+            text.append("# version " + active.version() + ", set by " + active.by() + " at " + active.since() + '\n');
+            for (UnfilteredNode node : active.unfiltered()) {
+                text.append("# " + node.name() + " does not enforce the policy: " + node.why() + '\n');
+            }
             return text.append(YamlCodec.format(policy)).toString();
         }
     }
@@ -144,7 +137,7 @@ public final class PolicyCommand {
             description = "Show whether a connection is allowed, and by which rule.",
             footerHeading = "%nExamples:%n",
             footer = {"  fabric policy explain web-1 db-1 tcp/5432", "  fabric policy explain web-1 192.168.7.9 icmp"})
-    static final class ExplainCommand extends PolicySubcommand {
+    static final class ExplainCommand extends ApiCommand {
         @Parameters(index = "0", paramLabel = "FROM", description = "Source: a node name, ID or address.")
         private String from = "";
 
@@ -163,13 +156,9 @@ public final class PolicyCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode response =
-                    call("GET", "/explain?from=" + encode(from) + "&to=" + encode(to) + "&port=" + encode(port), null);
             printer.print(
-                    response,
-                    () -> (response.path("open").asBoolean() ? "allowed: " : "denied: ")
-                            + response.path("why").asString()
-                            + '\n');
+                    client.api().explainPolicy(from, to, port),
+                    verdict -> (verdict.open() ? "allowed: " : "denied: ") + verdict.why() + '\n');
             return 0;
         }
     }
@@ -179,20 +168,17 @@ public final class PolicyCommand {
             description = "List recent policy versions. The last one is active.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric policy history")
-    static final class HistoryCommand extends PolicySubcommand {
+    static final class HistoryCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode versions = call("GET", "/versions", null).path("versions");
-            printer.print(versions, () -> {
+            printer.print(client.api().listPolicyVersions(), versions -> {
                 Instant now = Instant.now();
                 TextTable table = new TextTable("VERSION", "CREATED", "AUTHOR", "RULES");
                 versions.forEach(version -> table.row(
-                        version.path("version").asString(),
-                        TimeFormat.formatRelative(version.path("since").asString(), now),
-                        version.path("by").asString(),
-                        version.path("rules").isMissingNode()
-                                ? "none (allow all)"
-                                : version.path("rules").asString()));
+                        version.version(),
+                        TimeFormat.formatRelative(version.since(), now),
+                        version.by(),
+                        Objects.toString(version.rules(), "none (allow all)")));
                 return table.toString();
             });
             return 0;
@@ -205,7 +191,7 @@ public final class PolicyCommand {
             footerHeading = "%nExamples:%n",
             footer = {"  fabric policy revert", "  fabric policy revert 0      remove the policy and allow all traffic"
             })
-    static final class RevertCommand extends PolicySubcommand {
+    static final class RevertCommand extends ApiCommand {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "VERSION",
@@ -215,24 +201,20 @@ public final class PolicyCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode versions = call("GET", "/versions", null).path("versions");
-            int newest = versions.isEmpty()
-                    ? 0
-                    : versions.get(versions.size() - 1).path("version").asInt();
+            FabricClient api = client.api();
+            Response<List<PolicyVersionInfo>> history = api.listPolicyVersions();
+            List<Integer> versions = history.value().stream().map(PolicyVersionInfo::version).toList();
+            int newest = versions.isEmpty() ? 0 : versions.get(versions.size() - 1);
             int target = version == null ? newest - 1 : version;
-            JsonNode match = versions.valueStream()
-                    .filter(entry -> entry.path("version").asInt() == target)
-                    .findFirst()
-                    .orElse(null);
-            if (target < 0 || (target > 0 && match == null)) {
+            if (target < 0 || (target > 0 && !versions.contains(target))) {
                 throw new IllegalArgumentException(
                         "policy version " + target + " not found; see 'fabric policy history'");
             }
-            JsonNode policy = match == null || match.path("policy").isMissingNode() ? null : match.path("policy");
-            JsonNode effect = policy == null ? call("DELETE", "", null) : call("PUT", "", policy);
+            // The policy is sent back as received, because an unknown field could restrict access.
+            JsonNode policy = history.json().path(versions.indexOf(target)).path("policy");
             printer.print(
-                    effect,
-                    () -> policy == null
+                    policy.isMissingNode() ? api.removePolicy() : api.setPolicyJson(policy),
+                    effect -> policy.isMissingNode()
                             ? "Removed the policy: all traffic between nodes is allowed.\n" + formatImpact(effect)
                             : "Restored policy version " + target + ": " + formatSummary(effect));
             return 0;

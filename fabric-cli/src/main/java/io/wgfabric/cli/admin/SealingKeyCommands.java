@@ -1,6 +1,5 @@
 package io.wgfabric.cli.admin;
 
-import io.wgfabric.cli.output.TableCells;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.ClientOptions;
 import io.wgfabric.cli.support.PassphraseOptions;
@@ -15,7 +14,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import tools.jackson.databind.JsonNode;
 
 /** Commands that manage the sealing key, which encrypts the cluster's secrets. */
 public final class SealingKeyCommands {
@@ -87,12 +85,10 @@ public final class SealingKeyCommands {
     public static final class RotateCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode response = client.call("POST", "/v1/sealing-key/rotate", null);
             printer.print(
-                    response,
-                    () -> "Re-encrypted the secrets with sealing key generation "
-                            + TableCells.text(response, "generation") + ", held by "
-                            + response.path("managers").size() + " managers.\n");
+                    client.api().rotateSealingKey(),
+                    rotation -> "Re-encrypted the secrets with sealing key generation " + rotation.generation()
+                            + ", held by " + rotation.managers().size() + " managers.\n");
             return 0;
         }
     }

@@ -1,11 +1,15 @@
 package io.wgfabric.cli.admin;
 
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.cli.output.TableCells;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.core.wire.ApiResponses.SetTimeResponse;
+import io.wgfabric.core.wire.ClusterTimeInfo;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.manager.client.Response;
 import java.io.IOException;
 import picocli.CommandLine.Command;
-import tools.jackson.databind.JsonNode;
 
 /** Implements {@code fabric time}, which manages the cluster time that governs token and quarantine expiry. */
 @Command(
@@ -24,15 +28,14 @@ public final class TimeCommand {
     static final class ShowCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode status = client.call("GET", "/v1/status", null);
-            JsonNode time = status.path("time");
-            printer.print(
-                    time,
-                    () -> "Cluster   " + TableCells.text(time, "state") + '\n' + "Managers  "
-                            + TableCells.text(time, "agreed") + '\n' + "Offset    "
-                            + TableCells.text(time, "offsetMillis") + " ms on "
-                            + TableCells.text(status.path("manager"), "name") + '\n'
-                            + (time.has("trouble") ? "Problem   " + TableCells.text(time, "trouble") + '\n' : ""));
+            Response<StatusResponse> response = client.api().getStatus();
+            printer.print(response.json().path("time"), () -> {
+                StatusResponse status = response.value();
+                ClusterTimeInfo time = status.time();
+                return "Cluster   " + time.state() + "\nManagers  " + TableCells.text(time.agreed()) + "\nOffset    "
+                        + TableCells.text(time.offsetMillis()) + " ms on " + status.manager().name() + '\n'
+                        + (time.trouble() == null ? "" : "Problem   " + time.trouble() + '\n');
+            });
             return 0;
         }
     }
@@ -49,19 +52,18 @@ public final class TimeCommand {
     static final class SetCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode response = client.call("POST", "/v1/time", null);
-            printer.print(response, () -> format(response));
+            printer.print(client.api().resetTime(), SetCommand::format);
             return 0;
         }
 
-        private static String format(JsonNode response) {
-            StringBuilder out = new StringBuilder("Changed the cluster time from " + TableCells.text(response, "before")
-                    + " to " + TableCells.text(response, "now") + '\n');
-            for (JsonNode name : response.path("letIn")) {
+        private static String format(SetTimeResponse response) {
+            StringBuilder out = new StringBuilder("Changed the cluster time from " + response.before()
+                    + " to " + response.now() + '\n');
+            for (NodeName name : response.letIn()) {
                 out.append("The quarantine of ")
-                        .append(name.asString())
+                        .append(name)
                         .append(" ended too early. To reinstate it, run: fabric node quarantine ")
-                        .append(name.asString())
+                        .append(name)
                         .append('\n');
             }
             return out.toString();

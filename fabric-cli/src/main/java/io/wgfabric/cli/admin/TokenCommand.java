@@ -1,7 +1,5 @@
 package io.wgfabric.cli.admin;
 
-import static io.wgfabric.cli.support.ClientOptions.encode;
-
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
@@ -13,6 +11,8 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.core.wire.TokenInfo;
+import io.wgfabric.core.wire.TokenInfo.CreateTokenResponse;
 import io.wgfabric.manager.devices.QrImage;
 import java.io.IOException;
 import java.time.Duration;
@@ -174,25 +174,24 @@ public final class TokenCommand {
                     notBefore,
                     needsApproval ? true : null,
                     graceSeconds);
-            JsonNode token = client.call("POST", "/v1/tokens", body);
-            printer.print(token, () -> format(token));
+            printer.print(client.api().createToken(body), CreateCommand::format);
             return 0;
         }
 
-        private static String format(JsonNode token) {
-            int uses = token.path("uses").asInt();
-            boolean notYetValid =
-                    Instant.parse(token.path("notBefore").asString()).isAfter(Instant.now());
-            String roleName = TableCells.role(token);
+        private static String format(CreateTokenResponse created) {
+            TokenInfo token = created.row();
+            int uses = token.uses();
+            boolean notYetValid = token.notBefore().isAfter(Instant.now());
+            String roleName = TableCells.role(token.role());
             boolean device = roleName.equals("device");
-            String joinCommand = token.path("joinCommand").asString();
+            String joinCommand = created.joinCommand();
             String quantity = uses == 0
                     ? "any number of " + roleName + "s"
                     : uses == 1 ? "one " + roleName : uses + " " + roleName + "s";
-            return "Token " + token.path("id").asString() + " admits " + quantity
-                    + (notYetValid ? " from " + token.path("notBefore").asString() : "") + " until "
-                    + token.path("expires").asString() + ".\n"
-                    + (token.path("needsApproval").asBoolean()
+            return "Token " + token.id() + " admits " + quantity
+                    + (notYetValid ? " from " + token.notBefore() : "") + " until "
+                    + token.expires() + ".\n"
+                    + (token.needsApproval()
                             ? "Each node stays pending until an operator runs: fabric node approve NODE\n"
                             : "")
                     + (device ? "Open this link on the device" : "Run this command on the joining host") + ":\n\n    "
@@ -212,8 +211,7 @@ public final class TokenCommand {
     static final class ListCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode tokens = client.list("/v1/tokens");
-            printer.print(tokens, () -> table(tokens, printer.isWide()));
+            printer.print(client.api().listTokens(), tokens -> table(tokens, printer.isWide()));
             return 0;
         }
     }
@@ -229,7 +227,7 @@ public final class TokenCommand {
 
         @Override
         public Integer call() throws IOException {
-            JsonNode token = client.call("GET", "/v1/tokens/" + encode(id), null);
+            JsonNode token = client.api().getToken(id).json();
             printer.print(token, () -> YamlCodec.format(token));
             return 0;
         }
@@ -255,10 +253,9 @@ public final class TokenCommand {
             if (cascade) {
                 confirmation.require("Revoke token " + id + " and quarantine all nodes that joined with it?");
             }
-            JsonNode token = client.call("DELETE", "/v1/tokens/" + encode(id) + "?cascade=" + cascade, null);
             printer.print(
-                    token,
-                    () -> "Revoked token " + token.path("id").asString()
+                    client.api().revokeToken(id, cascade),
+                    token -> "Revoked token " + token.id()
                             + (cascade ? " and quarantined the nodes that joined with it" : "") + ".\n");
             return 0;
         }
@@ -267,30 +264,30 @@ public final class TokenCommand {
     private static final List<String> WIDE_COLUMNS =
             List.of("CREATED", "NOT BEFORE", "ADDRESS", "EPHEMERAL", "APPROVAL");
 
-    static String table(JsonNode tokens, boolean wide) {
+    static String table(List<TokenInfo> tokens, boolean wide) {
         Instant now = Instant.now();
         List<String> header = new ArrayList<>(List.of("ID", "ROLE", "STATE", "USES", "EXPIRES", "TAGS", "NODES"));
         if (wide) {
             header.addAll(WIDE_COLUMNS);
         }
         TextTable table = TextTable.of(header);
-        for (JsonNode token : tokens) {
-            int uses = token.path("uses").asInt();
+        for (TokenInfo token : tokens) {
+            int uses = token.uses();
             List<Object> row = new ArrayList<>(List.of(
-                    token.path("id").asString(),
-                    TableCells.role(token),
-                    token.path("state").asString(),
-                    token.path("used").asInt() + "/" + (uses == 0 ? "unlimited" : uses),
-                    TimeFormat.formatRelative(token.path("expires").asString(), now),
-                    TableCells.join(token.path("tags")),
-                    token.path("nodes").size()));
+                    token.id(),
+                    TableCells.role(token.role()),
+                    token.state(),
+                    token.used() + "/" + (uses == 0 ? "unlimited" : uses),
+                    TimeFormat.formatRelative(token.expires(), now),
+                    TableCells.join(token.tags()),
+                    token.nodes().size()));
             if (wide) {
                 row.addAll(List.of(
-                        TimeFormat.formatRelative(token.path("created").asString(""), now),
-                        TimeFormat.formatRelative(token.path("notBefore").asString(""), now),
-                        TableCells.text(token, "address"),
-                        token.path("ephemeral").asBoolean() ? "yes" : "no",
-                        token.path("needsApproval").asBoolean() ? "required" : "no"));
+                        TimeFormat.formatRelative(token.created(), now),
+                        TimeFormat.formatRelative(token.notBefore(), now),
+                        TableCells.text(token.address()),
+                        token.ephemeral() ? "yes" : "no",
+                        token.needsApproval() ? "required" : "no"));
             }
             table.row(row);
         }

@@ -5,17 +5,18 @@ import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.backend.WireGuardBackends;
 import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
 import io.wgfabric.cli.doctor.NodeChecks.InterfaceState;
 import io.wgfabric.cli.doctor.NodeChecks.PortOwner;
 import io.wgfabric.cli.doctor.NodeChecks.UnderlayPath;
-import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateRenewalPolicy;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.server.ConnectivityProbe;
 import io.wgfabric.manager.server.ManagerClients;
 import io.wgfabric.manager.storage.HostPort;
@@ -216,7 +217,7 @@ public final class Doctor {
         List<ManagerReport> reports = new ManagerProbe(connection.client(), connection.trust(), clock).probeAll();
         for (ManagerReport report : reports) {
             boolean unreachable =
-                    report.error() != null && report.error().slug().equals("unreachable");
+                    report.error() != null && report.error().type().equals("unreachable");
             Optional<String> tunnel = unreachable
                     ? HostProbe.vpnInterfaceFor(HostPort.parse(report.address(), ServerSettings.DEFAULT_PORT)
                             .host())
@@ -279,7 +280,7 @@ public final class Doctor {
         int nodes = reports.stream()
                 .map(ManagerReport::status)
                 .filter(Objects::nonNull)
-                .mapToInt(status -> status.at("/nodes/total").asInt())
+                .mapToInt(status -> status.nodes().getOrDefault("total", 0))
                 .max()
                 .orElse(0);
         findings.addAll(HostChecks.checkNeighborLimits(nodes, HostProbe.neighborLimits()));
@@ -287,9 +288,9 @@ public final class Doctor {
 
     private void checkNodeStatus(NodeInstallation installation, IdentityStore.Identity identity, ControlClient client) {
         try {
-            String body = client.call("GET", "/v1/nodes/" + identity.node(), null, String.class);
-            add(ManagerChecks.checkNodeStatus(Json.mapper().readTree(body), installation.startCommand()));
-        } catch (ControlException e) {
+            NodeInfo node = FabricClient.using(client).getNode(identity.node().text()).value();
+            add(ManagerChecks.checkNodeStatus(node, installation.startCommand()));
+        } catch (FabricClientException e) {
             add(Finding.failed(
                     "node", "cannot get this node's status from the managers", String.valueOf(e.getMessage())));
         }

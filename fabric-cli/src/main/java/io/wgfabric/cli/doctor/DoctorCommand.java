@@ -6,6 +6,7 @@ import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.TableCells;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.manager.client.FabricClient;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Comparator;
@@ -59,8 +60,8 @@ public final class DoctorCommand implements Callable<Integer> {
     }
 
     private PairChecks.PairMember fetchNode(String node) throws IOException {
-        String path = "/v1/nodes/" + ClientOptions.encode(node);
-        return new PairChecks.PairMember(client.call("GET", path, null), client.list(path + "/pairs"));
+        FabricClient api = client.api();
+        return new PairChecks.PairMember(api.getNode(node).value(), api.listPairs(node).value());
     }
 
     private static ArrayNode toJson(List<Finding> findings) {

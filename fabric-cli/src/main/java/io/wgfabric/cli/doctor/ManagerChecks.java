@@ -4,22 +4,22 @@ import static io.wgfabric.cli.doctor.Finding.failed;
 import static io.wgfabric.cli.doctor.Finding.ok;
 import static io.wgfabric.cli.doctor.Finding.warning;
 
-import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.core.presence.ClusterClock;
+import io.wgfabric.core.wire.ClusterTimeInfo;
 import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.manager.client.FabricClientException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.MissingNode;
 
 /**
  * Diagnostic checks of the managers' responses, individually and against each other. All methods are pure functions.
@@ -47,33 +47,28 @@ final class ManagerChecks {
     record ManagerReport(
             String address,
             @Nullable Duration clockOffset,
-            @Nullable JsonNode status,
-            @Nullable ControlException error) {
+            @Nullable StatusResponse status,
+            @Nullable FabricClientException error) {
 
         String name() {
-            String name = status == null ? "" : status.at("/manager/name").asString("");
-            return name.isEmpty() ? address : name;
+            return status == null ? address : status.manager().name().text();
         }
 
         StateVersion stateVersion() {
             return status == null
                     ? new StateVersion(0, 0)
-                    : new StateVersion(
-                            status.path("epoch").asLong(),
-                            status.path("revision").asLong());
+                    : new StateVersion(status.epoch(), status.revision().number());
         }
 
         String digest() {
-            return status == null ? "" : status.path("digest").asString("");
+            return status == null ? "" : Objects.requireNonNullElse(status.digest(), "");
         }
 
         /** Returns the state version at which the digest was computed. */
         StateVersion digestVersion() {
-            return status == null
-                    ? new StateVersion(0, 0)
-                    : new StateVersion(
-                            stateVersion().epoch(),
-                            status.path("digestRevision").asLong(stateVersion().revision()));
+            return status == null || status.digestRevision() == null
+                    ? stateVersion()
+                    : new StateVersion(status.epoch(), status.digestRevision().number());
         }
     }
 
@@ -87,14 +82,14 @@ final class ManagerChecks {
     }
 
     static Finding checkReachability(ManagerReport report) {
-        ControlException error = report.error();
+        FabricClientException error = report.error();
         if (error == null) {
             return ok("manager", report.name() + " is reachable at " + report.address());
         }
         if (error.isRejection()) {
             return failed("manager", report.address() + " rejected the request", String.valueOf(error.getMessage()));
         }
-        if (error.slug().equals("untrusted") && report.clockOffset() != null) {
+        if (error.type().equals("untrusted") && report.clockOffset() != null) {
             // A manager that reported its time has proved that it belongs to the cluster.
             if (report.clockOffset().abs().compareTo(CLOCK_SKEW_LIMIT) < 0) {
                 return failed(
@@ -109,7 +104,7 @@ final class ManagerChecks {
                             + " is expired or not yet valid according to the local clock",
                     "correct the clock");
         }
-        if (error.slug().equals("untrusted")) {
+        if (error.type().equals("untrusted")) {
             return failed(
                     "manager",
                     "cannot verify that " + report.address() + " belongs to this cluster",
@@ -149,10 +144,11 @@ final class ManagerChecks {
         List<Finding> findings = new ArrayList<>();
         Duration clusterLead = Duration.ZERO;
         for (ManagerReport report : reports) {
-            JsonNode time = report.status() == null
-                    ? MissingNode.getInstance()
-                    : report.status().path("time");
-            Duration offset = Duration.ofMillis(time.path("offsetMillis").asLong(0));
+            if (report.status() == null) {
+                continue;
+            }
+            ClusterTimeInfo time = report.status().time();
+            Duration offset = Duration.ofMillis(Objects.requireNonNullElse(time.offsetMillis(), 0L));
             if (offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
                 findings.add(failed(
                         "clock",
@@ -160,10 +156,8 @@ final class ManagerChecks {
                                 + (offset.isNegative() ? " behind" : " ahead of") + " the other managers",
                         "sync it with NTP"));
             }
-            if (time.has("agreed")) {
-                Duration lead = Duration.between(
-                        Instant.parse(time.path("agreed").asString()),
-                        Instant.parse(time.path("state").asString()));
+            if (time.agreed() != null) {
+                Duration lead = Duration.between(time.agreed(), time.state());
                 clusterLead = lead.compareTo(clusterLead) > 0 ? lead : clusterLead;
             }
         }
@@ -195,7 +189,7 @@ final class ManagerChecks {
     }
 
     private static String version(ManagerReport report) {
-        return report.status() == null ? "" : report.status().path("version").asString("");
+        return report.status() == null ? "" : report.status().version();
     }
 
     private static String formatSkew(Duration skew) {
@@ -221,8 +215,8 @@ final class ManagerChecks {
         return findings;
     }
 
-    private static boolean knowsLeader(@Nullable JsonNode status) {
-        return status != null && status.path("leader").isObject();
+    private static boolean knowsLeader(@Nullable StatusResponse status) {
+        return status != null && status.leader() != null;
     }
 
     private static List<Finding> checkDigests(List<ManagerReport> responding) {
@@ -275,13 +269,12 @@ final class ManagerChecks {
     /**
      * Checks the status that the managers report for the local node.
      *
-     * @param row the node's API representation
      * @param startCommand the command that starts the node
      */
-    static Finding checkNodeStatus(JsonNode row, String startCommand) {
-        String name = row.path("name").asString("");
-        String cause = row.path("cause").asString("");
-        return switch (row.path("status").asString("")) {
+    static Finding checkNodeStatus(NodeInfo node, String startCommand) {
+        String name = node.name().text();
+        String cause = node.standing().cause();
+        return switch (node.standing().status()) {
             case "online" ->
                 cause.startsWith(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
                         ? failed("node", name + " " + cause.split(": ", 2)[0], cause.split(": ", 2)[1])

@@ -1,21 +1,22 @@
 package io.wgfabric.cli.doctor;
 
 import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
-import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.FabricClientException;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.JsonNode;
 
 /** Queries all known managers in parallel. */
 final class ManagerProbe {
@@ -59,12 +60,11 @@ final class ManagerProbe {
         }
     }
 
-    private static List<String> apiAddresses(@Nullable JsonNode status) {
+    private static List<String> apiAddresses(@Nullable StatusResponse status) {
         return status == null
                 ? List.of()
-                : status.path("managers")
-                        .valueStream()
-                        .map(manager -> manager.path("api").asString(""))
+                : status.managers().stream()
+                        .map(ManagerInfo::api)
                         .filter(api -> !api.isEmpty())
                         .toList();
     }
@@ -91,10 +91,9 @@ final class ManagerProbe {
 
     private ManagerReport fetchStatus(ManagerReport report) {
         try {
-            String body = client.forManagers(report.address()).call("GET", "/v1/status", null, String.class);
-            return new ManagerReport(
-                    report.address(), report.clockOffset(), Json.mapper().readTree(body), null);
-        } catch (ControlException e) {
+            StatusResponse status = FabricClient.using(client.forManagers(report.address())).getStatus().value();
+            return new ManagerReport(report.address(), report.clockOffset(), status, null);
+        } catch (FabricClientException e) {
             return new ManagerReport(report.address(), report.clockOffset(), null, e);
         }
     }
@@ -109,12 +108,10 @@ final class ManagerProbe {
 
     /** Removes duplicates, because a manager may be known by both hostname and address. */
     private static List<ManagerReport> distinct(List<ManagerReport> reports) {
-        Set<String> seen = new LinkedHashSet<>();
+        Set<NodeId> seen = new LinkedHashSet<>();
         return reports.stream()
                 .filter(report -> report.status() == null
-                        || seen.add(Objects.requireNonNull(report.status())
-                                .at("/manager/id")
-                                .asString("")))
+                        || seen.add(report.status().manager().id()))
                 .toList();
     }
 }

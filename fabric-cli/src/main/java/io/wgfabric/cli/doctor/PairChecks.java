@@ -4,11 +4,12 @@ import static io.wgfabric.cli.doctor.Finding.failed;
 import static io.wgfabric.cli.doctor.Finding.ok;
 import static io.wgfabric.cli.doctor.Finding.warning;
 
+import io.wgfabric.core.wire.ApiResponses.PairInfo;
 import io.wgfabric.core.wire.NodeInfo;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.JsonNode;
 
 /** Diagnoses connectivity between two nodes from what the managers know about them. All methods are pure functions. */
 public final class PairChecks {
@@ -17,37 +18,27 @@ public final class PairChecks {
 
     private PairChecks() {}
 
-    /**
-     * One of the two nodes being diagnosed.
-     *
-     * @param node the response to {@code GET /v1/nodes/ID}
-     * @param pairs the items of {@code GET /v1/nodes/ID/pairs}
-     */
-    public record PairMember(JsonNode node, JsonNode pairs) {
+    /** One of the two nodes being diagnosed, and the paths that it reports. */
+    public record PairMember(NodeInfo node, List<PairInfo> pairs) {
         private String name() {
-            return node.path("name").asString();
+            return node.name().text();
         }
 
         private boolean isDevice() {
-            return node.has("device");
+            return node.device() != null;
         }
 
         private boolean isOnline() {
-            return node.path("status").asString().equals("online");
+            return node.standing().status().equals("online");
         }
 
-        private @Nullable JsonNode pairWith(PairMember other) {
-            for (JsonNode pair : pairs) {
-                if (pair.path("node").asString().equals(other.node().path("id").asString())) {
-                    return pair;
-                }
-            }
-            return null;
+        private @Nullable PairInfo pairWith(PairMember other) {
+            return pairs.stream().filter(pair -> pair.node().equals(other.node().id())).findFirst().orElse(null);
         }
 
         /** Describes the node's WireGuard port for use in firewall advice. */
         private String describePort() {
-            return node.path("endpoints").path("mainPort").asInt() + "/udp on " + name();
+            return node.endpoints().mainPort() + "/udp on " + name();
         }
     }
 
@@ -62,9 +53,9 @@ public final class PairChecks {
     }
 
     private static Finding checkNodeStatus(PairMember member) {
-        String status = member.node().path("status").asString();
+        String status = member.node().standing().status();
         String message = member.name() + " is " + status + ", "
-                + member.node().path("cause").asString();
+                + member.node().standing().cause();
         return switch (status) {
             case "online" ->
                 message.contains(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
@@ -85,18 +76,18 @@ public final class PairChecks {
 
     private static Finding checkPath(PairMember from, PairMember to) {
         String direction = from.name() + " to " + to.name();
-        JsonNode pair = from.pairWith(to);
+        PairInfo pair = from.pairWith(to);
         if (pair == null) {
             return warning("pair", from.name() + " has not reported on " + to.name() + " yet", "retry in a minute");
         }
-        if (pair.path("path").asString().equals("relayed")) {
+        if (pair.path().equals("relayed")) {
             return warning(
                     "pair",
-                    direction + " is relayed through " + pair.path("via").asString("a hub"),
+                    direction + " is relayed through " + Objects.toString(pair.via(), "a hub"),
                     "for a direct path, allow " + from.describePort() + " or " + to.describePort()
                             + " through firewalls and NATs");
         }
-        long handshakeAge = pair.path("handshakeSeconds").asLong(Long.MAX_VALUE);
+        long handshakeAge = Objects.requireNonNullElse(pair.handshakeSeconds(), Long.MAX_VALUE);
         return handshakeAge <= MAX_SESSION_SECONDS
                 ? ok("pair", direction + " is direct, last handshake " + handshakeAge + " s ago")
                 : failed(

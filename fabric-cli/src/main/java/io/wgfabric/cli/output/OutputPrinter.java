@@ -1,9 +1,11 @@
 package io.wgfabric.cli.output;
 
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.client.Response;
 import java.io.PrintWriter;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -38,6 +40,11 @@ public final class OutputPrinter {
         PrintWriter out = out();
         out.print(render(value, table));
         out.flush();
+    }
+
+    /** Prints a response. JSON and YAML show it as received, including fields that this version does not know. */
+    public <T> void print(Response<T> response, Function<T, String> table) {
+        print(response.json(), () -> table.apply(response.value()));
     }
 
     /** Prints a value, converting it to JSON only for machine-readable formats. */

@@ -1,10 +1,14 @@
 package io.wgfabric.cli.output;
 
-import java.util.ArrayList;
+import io.wgfabric.api.common.NodeName;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import tools.jackson.databind.JsonNode;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Formats values for table cells. */
 public final class TableCells {
@@ -28,8 +32,8 @@ public final class TableCells {
     }
 
     /** Returns the display name of a node's or token's role. */
-    public static String role(JsonNode row) {
-        return row.path("role").asString().replace("mgmt", "manager");
+    public static String role(String role) {
+        return role.replace("mgmt", "manager");
     }
 
     /** Returns the display name of a signing key, state or check that JSON output spells differently. */
@@ -48,22 +52,19 @@ public final class TableCells {
         };
     }
 
-    public static String join(JsonNode array) {
-        List<String> items = new ArrayList<>();
-        array.forEach(item -> items.add(item.asString()));
-        return items.isEmpty() ? NONE : String.join(",", items);
+    /** Joins items with commas, or returns a dash if there are none. */
+    public static String join(Collection<?> items) {
+        return items.isEmpty() ? NONE : items.stream().map(Object::toString).collect(Collectors.joining(","));
     }
 
     /** Sorts rows by name. The API returns them in the order of their random IDs. */
-    public static List<JsonNode> sortedByName(JsonNode rows) {
-        return rows.valueStream()
-                .sorted(Comparator.comparing(row -> row.path("name").asString("")))
-                .toList();
+    public static <T> List<T> sortedByName(List<T> rows, Function<T, NodeName> name) {
+        return rows.stream().sorted(Comparator.comparing(name)).toList();
     }
 
-    /** Returns a field as text, or a dash if it is missing. */
-    public static String text(JsonNode object, String field) {
-        JsonNode value = object.path(field);
-        return value.isValueNode() && !value.isNull() && !value.asString().isEmpty() ? value.asString() : NONE;
+    /** Returns a value as text, or a dash if it is null or empty. */
+    public static String text(@Nullable Object value) {
+        String text = Objects.toString(value, "");
+        return text.isEmpty() ? NONE : text;
     }
 }

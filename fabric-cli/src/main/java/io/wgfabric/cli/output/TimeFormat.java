@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -82,14 +83,13 @@ public final class TimeFormat {
     }
 
     /**
-     * Formats a timestamp relative to now, such as {@code 5m ago} or {@code in 2h}. Returns a dash if it is invalid.
+     * Formats a timestamp relative to now, such as {@code 5m ago} or {@code in 2h}. Returns a dash if it is null.
      */
-    public static String formatRelative(String instant, Instant now) {
-        try {
-            Duration until = Duration.between(now, Instant.parse(instant));
-            return until.isNegative() ? formatDuration(until.negated()) + " ago" : "in " + formatDuration(until);
-        } catch (DateTimeException e) {
+    public static String formatRelative(@Nullable Instant instant, Instant now) {
+        if (instant == null) {
             return "-";
         }
+        Duration until = Duration.between(now, instant);
+        return until.isNegative() ? formatDuration(until.negated()) + " ago" : "in " + formatDuration(until);
     }
 }

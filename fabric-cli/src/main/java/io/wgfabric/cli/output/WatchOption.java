@@ -1,7 +1,8 @@
 package io.wgfabric.cli.output;
 
-import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.client.FabricClientException;
+import io.wgfabric.manager.client.Response;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -33,15 +34,14 @@ public final class WatchOption {
     private boolean watch;
 
     /** A request to the manager API that can be repeated. */
-    public interface Query {
-        JsonNode fetch() throws IOException;
+    public interface Query<T> {
+        Response<T> fetch() throws IOException;
     }
 
     /** @param table renders a response as human-readable text */
-    public int show(OutputPrinter printer, Query query, Function<JsonNode, String> table) throws IOException {
+    public <T> int show(OutputPrinter printer, Query<T> query, Function<T, String> table) throws IOException {
         if (!watch) {
-            JsonNode response = query.fetch();
-            printer.print(response, () -> table.apply(response));
+            printer.print(query.fetch(), table);
             return 0;
         }
         boolean inPlace = Terminal.isStdoutTty() && printer.isTable();
@@ -49,15 +49,15 @@ public final class WatchOption {
         int failures = 0;
         while (!Thread.currentThread().isInterrupted()) {
             try {
-                JsonNode response = query.fetch();
+                Response<T> response = query.fetch();
                 failures = 0;
                 String text = render(printer, response, table);
-                String fingerprint = inPlace ? text : fingerprint(response);
+                String fingerprint = inPlace ? text : fingerprint(response.json());
                 if (!fingerprint.equals(lastFingerprint)) {
                     lastFingerprint = fingerprint;
                     print(printer.out(), inPlace ? CLEAR_SCREEN + text : text);
                 }
-            } catch (ControlException e) {
+            } catch (FabricClientException e) {
                 failures++;
                 if (!Thread.currentThread().isInterrupted()
                         && (e.isRejection() || failures > MAX_CONSECUTIVE_FAILURES)) {
@@ -77,10 +77,10 @@ public final class WatchOption {
         }
     }
 
-    private static String render(OutputPrinter printer, JsonNode response, Function<JsonNode, String> table) {
+    private static <T> String render(OutputPrinter printer, Response<T> response, Function<T, String> table) {
         return printer.isJson()
-                ? Json.mapper().writeValueAsString(response) + "\n"
-                : printer.render(response, () -> table.apply(response));
+                ? Json.mapper().writeValueAsString(response.json()) + "\n"
+                : printer.render(response.json(), () -> table.apply(response.value()));
     }
 
     /** Returns a string that is equal for two responses if they differ only in volatile fields. */

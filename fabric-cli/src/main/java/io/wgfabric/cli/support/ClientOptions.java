@@ -1,21 +1,14 @@
 package io.wgfabric.cli.support;
 
 import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.ControlException;
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.server.ManagerClients;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ArrayNode;
-import tools.jackson.databind.node.JsonNodeFactory;
 
 /**
  * Options that select a cluster and a credential, and the API client that uses them. Any manager may serve a request.
@@ -53,12 +46,17 @@ public final class ClientOptions {
         sharedClient = client;
     }
 
-    private ControlClient client() throws IOException {
+    /** Returns a client for the selected cluster and credential. */
+    public FabricClient api() throws IOException {
+        return connect().withStaleListener(this::warnStale);
+    }
+
+    private FabricClient connect() throws IOException {
         if (sharedClient != null) {
-            return sharedClient;
+            return FabricClient.using(sharedClient);
         }
         Path file = operatorFile();
-        return file == null ? ManagerClients.forDataDirectory(dataDir()) : ManagerClients.forOperator(file);
+        return file == null ? FabricClient.using(ManagerClients.forDataDirectory(dataDir())) : FabricClient.open(file);
     }
 
     /** Returns the operator credential file, or null to use the credential in the data directory. */
@@ -100,65 +98,12 @@ public final class ClientOptions {
         return Path.of(fromEnvironment == null ? DEFAULT_DATA_DIR : fromEnvironment);
     }
 
-    /** @throws ControlException with a one-line message, if the request is rejected or no manager is reachable */
-    public JsonNode call(String method, String path, @Nullable Object body) throws IOException {
-        return call(client(), method, path, body);
-    }
-
-    private JsonNode call(ControlClient client, String method, String path, @Nullable Object body) throws IOException {
-        try {
-            String response = client.call(method, path, body, String.class);
-            JsonNode json = response.isEmpty()
-                    ? JsonNodeFactory.instance.objectNode()
-                    : Json.mapper().readTree(response);
-            warnIfStale(json);
-            Path file = operatorFile();
-            if (file != null) {
-                ManagerClients.updateManagerAddresses(file, client.advertisedManagers());
-            }
-            return json;
-        } catch (ControlException e) {
-            if (e.status() == ControlException.UNREACHABLE && e.slug().equals("unreachable")) {
-                throw new ControlException(
-                        e.status(),
-                        e.slug(),
-                        "cannot reach any manager at " + String.join(", ", client.managers())
-                                + "; check that they are running and reachable from this host",
-                        e);
-            }
-            throw e;
-        }
-    }
-
-    /** Opens a non-JSON response as a byte stream. */
-    public InputStream open(String path) throws IOException {
-        return client().openStream(path);
-    }
-
     /** Warns about a stale response on standard error, so that standard output stays parseable. */
-    private void warnIfStale(JsonNode response) {
-        if (spec != null && !warned && response.path("stale").asBoolean(false)) {
+    private void warnStale() {
+        if (spec != null && !warned) {
             warned = true;
             spec.commandLine().getErr().println(STALE_WARNING);
             spec.commandLine().getErr().flush();
         }
-    }
-
-    /** Fetches all pages of a list. */
-    public ArrayNode list(String path) throws IOException {
-        ControlClient client = client();
-        ArrayNode items = JsonNodeFactory.instance.arrayNode();
-        String after = null;
-        do {
-            String query = after == null ? "" : (path.contains("?") ? "&" : "?") + "after=" + encode(after);
-            JsonNode page = call(client, "GET", path + query, null);
-            page.path("items").forEach(items::add);
-            after = page.path("next").isString() ? page.path("next").asString() : null;
-        } while (after != null);
-        return items;
-    }
-
-    public static String encode(String value) {
-        return URLEncoder.encode(value, StandardCharsets.UTF_8).replace("+", "%20");
     }
 }

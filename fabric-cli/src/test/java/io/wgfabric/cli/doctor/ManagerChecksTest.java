@@ -3,10 +3,10 @@ package io.wgfabric.cli.doctor;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.cli.PartialResponses;
 import io.wgfabric.cli.doctor.Finding.Severity;
 import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.client.FabricClientException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Test;
 class ManagerChecksTest {
     private static ManagerReport report(String name, long revision, String digest) {
         String status = """
-                {"manager":{"id":"%1$s","name":"%1$s"},"leader":{"name":"m1"},"epoch":1,"revision":%2$d,"digest":"%3$s"}\
+                {"manager":{"name":"%1$s"},"leader":{"name":"m1"},"epoch":1,"revision":%2$d,"digest":"%3$s"}\
                 """.formatted(name, revision, digest);
-        return new ManagerReport(name + ":7443", Duration.ZERO, Json.mapper().readTree(status), null);
+        return new ManagerReport(name + ":7443", Duration.ZERO, PartialResponses.status(status), null);
     }
 
     private static ManagerReport reportWithSkew(Duration offset) {
@@ -26,12 +26,12 @@ class ManagerChecksTest {
     }
 
     private static ManagerReport failedReport(int status, String slug, String message) {
-        return new ManagerReport("m2:7443", null, null, new ControlException(status, slug, message));
+        return new ManagerReport("m2:7443", null, null, new FabricClientException(status, slug, message));
     }
 
     private static Finding checkNodeStatus(String status) {
         return ManagerChecks.checkNodeStatus(
-                Json.mapper().readTree("{\"name\":\"web-1\",\"cause\":\"odd traffic\",\"status\":\"" + status + "\"}"),
+                PartialResponses.node(1, "web-1", "\"cause\":\"odd traffic\",\"status\":\"" + status + "\""),
                 "fabric peer run --data /d");
     }
 
@@ -66,7 +66,7 @@ class ManagerChecksTest {
 
     @Test
     void reportsUnreachableUntrustedAndRejectingManagers() {
-        Finding down = ManagerChecks.checkReachability(failedReport(ControlException.UNREACHABLE, "unreachable", "no"));
+        Finding down = ManagerChecks.checkReachability(failedReport(0, "unreachable", "no"));
 
         assertEquals(Severity.FAILED, down.severity());
         assertEquals(
@@ -74,7 +74,7 @@ class ManagerChecksTest {
                         + " port, or remove it with 'fabric node remove'",
                 down.summary());
         assertTrue(
-                ManagerChecks.checkReachability(failedReport(ControlException.UNREACHABLE, "untrusted", "unknown CA"))
+                ManagerChecks.checkReachability(failedReport(0, "untrusted", "unknown CA"))
                         .summary()
                         .startsWith("cannot verify that m2:7443 belongs to this cluster: check"
                                 + " which process is using that port (unknown CA)"));
@@ -86,7 +86,7 @@ class ManagerChecksTest {
 
     private static ManagerReport reportWithVersion(String name, String version) {
         String status = "{\"manager\":{\"name\":\"" + name + "\"},\"version\":\"" + version + "\"}";
-        return new ManagerReport(name + ":7443", Duration.ZERO, Json.mapper().readTree(status), null);
+        return new ManagerReport(name + ":7443", Duration.ZERO, PartialResponses.status(status), null);
     }
 
     @Test
@@ -140,7 +140,7 @@ class ManagerChecksTest {
         ManagerReport leaderless = new ManagerReport(
                 "m1:7443",
                 Duration.ZERO,
-                Json.mapper().readTree("{\"manager\":{\"name\":\"m1\"},\"epoch\":1,\"revision\":7,\"digest\":\"aa\"}"),
+                PartialResponses.status("{\"manager\":{\"name\":\"m1\"},\"epoch\":1,\"revision\":7,\"digest\":\"aa\"}"),
                 null);
 
         Finding finding = ManagerChecks.checkState(List.of(leaderless)).get(0);

@@ -5,14 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.cli.CommandResult;
+import io.wgfabric.cli.PartialResponses;
 import io.wgfabric.cli.admin.NodeCommand;
-import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.manager.server.TestCluster;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import tools.jackson.databind.JsonNode;
 
 class TextTableTest {
     @TempDir
@@ -55,19 +55,18 @@ class TextTableTest {
 
     @Test
     void wideNodeTableHasExtraColumns() {
-        JsonNode nodes = Json.mapper().readTree("""
-                [{"id":"n-1","name":"web-1","role":"peer","status":"online","addresses":["100.64.0.5"],
-                  "cause":"joined","version":"0.1.0","backend":"kernel","peers":3,"from":"192.0.2.7","applied":9,
-                  "tags":["site=berlin"]}]""");
+        List<NodeInfo> nodes = List.of(PartialResponses.node(1, "web-1", """
+                "status":"online","addresses":["100.64.0.5"],"cause":"joined","version":"0.1.0","backend":"kernel",
+                "peers":3,"from":"192.0.2.7","applied":9,"tags":["site=berlin"]"""));
 
         assertEquals(
-                "ID    NAME    ROLE   STATUS   ADDRESSES    LAST SEEN   ROTATION",
+                "ID                NAME    ROLE   STATUS   ADDRESSES    LAST SEEN   ROTATION",
                 NodeCommand.table(nodes, false).lines().findFirst().orElseThrow());
         List<String> wide = NodeCommand.table(nodes, true).lines().toList();
         assertTrue(
                 wide.get(0)
-                        .contains("SINCE   REASON   VERSION   BACKEND   PEERS   SOURCE"
-                                + " IP   APPLIED   TAGS          JOINED"),
+                        .matches(".* SINCE +REASON   VERSION   BACKEND   PEERS   SOURCE"
+                                + " IP   APPLIED   TAGS          JOINED .*"),
                 wide.get(0));
         assertTrue(
                 wide.get(1).contains("joined   0.1.0     kernel    3       192.0.2.7   9         site=berlin"),
@@ -76,15 +75,18 @@ class TextTableTest {
 
     @Test
     void sortsNodesByName() {
-        JsonNode nodes = Json.mapper().readTree("""
-                [{"id":"n-1","name":"web-2"},{"id":"n-2","name":"m1"},{"id":"n-3","name":"web-1"}]""");
+        String fields = "\"status\":\"online\",\"addresses\":[]";
+        List<NodeInfo> nodes = List.of(
+                PartialResponses.node(1, "web-2", fields),
+                PartialResponses.node(2, "m1", fields),
+                PartialResponses.node(3, "web-1", fields));
 
         List<String> ids = NodeCommand.table(nodes, false)
                 .lines()
                 .skip(1)
-                .map(line -> line.substring(0, 3))
+                .map(line -> line.substring(0, 15))
                 .toList();
-        assertEquals(List.of("n-2", "n-3", "n-1"), ids);
+        assertEquals(List.of("n-0000000000002", "n-0000000000003", "n-0000000000001"), ids);
     }
 
     @Test

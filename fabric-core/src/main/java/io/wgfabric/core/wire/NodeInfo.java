@@ -46,6 +46,11 @@ public record NodeInfo(
         Instant keysSince,
         @Nullable DeviceState device,
         @Nullable Boolean stale) {
+    public NodeInfo {
+        // Jackson creates an unwrapped component even if none of its fields are present.
+        heard = heard == null || heard.applied() == null ? null : heard;
+    }
+
 
     /**
      * A node's status, with its start time and cause.

@@ -1,0 +1,523 @@
+package io.wgfabric.manager.client;
+
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.PoolUsage;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.wire.AddressInfo;
+import io.wgfabric.core.wire.ApiRequests.AddDnsRecordRequest;
+import io.wgfabric.core.wire.ApiRequests.AddPoolRequest;
+import io.wgfabric.core.wire.ApiRequests.CreateOperatorRequest;
+import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
+import io.wgfabric.core.wire.ApiRequests.MeshSettingsRequest;
+import io.wgfabric.core.wire.ApiRequests.QuarantineRequest;
+import io.wgfabric.core.wire.ApiRequests.RenameNodeRequest;
+import io.wgfabric.core.wire.ApiRequests.ReserveAddressRequest;
+import io.wgfabric.core.wire.ApiRequests.RetireKeyRequest;
+import io.wgfabric.core.wire.ApiRequests.SetDomainRequest;
+import io.wgfabric.core.wire.ApiRequests.SetHubRequest;
+import io.wgfabric.core.wire.ApiRequests.SetPresharedKeysRequest;
+import io.wgfabric.core.wire.ApiRequests.SetRoutesRequest;
+import io.wgfabric.core.wire.ApiRequests.SetTagsRequest;
+import io.wgfabric.core.wire.ApiResponses.AuditPage;
+import io.wgfabric.core.wire.ApiResponses.DnsResponse;
+import io.wgfabric.core.wire.ApiResponses.IdentityProviderResponse;
+import io.wgfabric.core.wire.ApiResponses.MeshResponse;
+import io.wgfabric.core.wire.ApiResponses.PairInfo;
+import io.wgfabric.core.wire.ApiResponses.PolicyExplanation;
+import io.wgfabric.core.wire.ApiResponses.PolicyImpact;
+import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
+import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
+import io.wgfabric.core.wire.ApiResponses.SealingKeyRotationResponse;
+import io.wgfabric.core.wire.ApiResponses.SetTimeResponse;
+import io.wgfabric.core.wire.ApiResponses.SignInLink;
+import io.wgfabric.core.wire.ApiResponses.SignInOptions;
+import io.wgfabric.core.wire.CreateOperatorResponse;
+import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
+import io.wgfabric.core.wire.DeviceMessages.AddDeviceResponse;
+import io.wgfabric.core.wire.DeviceMessages.DeviceImportRequest;
+import io.wgfabric.core.wire.DeviceMessages.GatewayList;
+import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.OperatorInfo;
+import io.wgfabric.core.wire.SigningKeyInfo;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.core.wire.TokenInfo;
+import io.wgfabric.core.wire.TokenInfo.CreateTokenResponse;
+import io.wgfabric.core.wire.TokenInfo.TokenDetails;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+
+/**
+ * Client for the REST API of a cluster, with one method per operation.
+ *
+ * <pre>{@code
+ * FabricClient client = FabricClient.open(Path.of("operator.json"));
+ * List<NodeInfo> nodes = client.listNodes().value();
+ * }</pre>
+ *
+ * <p>A {@code node} parameter is a node name or ID. The {@code list} methods fetch all pages, which may be read at
+ * different revisions. Reads require the viewer role and changes the operator role, unless a method says otherwise.
+ *
+ * <p><b>Errors.</b> A call fails over between managers and retries for about 6 seconds under one request ID, so it
+ * takes effect at most once. Every operation throws {@link FabricClientException} if it fails; unless that
+ * {@linkplain FabricClientException#isRejection is a rejection}, a change may still have been applied. It throws
+ * {@link java.io.UncheckedIOException} if the operator file can no longer be read or its sign-in cannot be renewed.
+ * Without a quorum, a read may succeed with a {@linkplain Response#isStale stale} response.
+ *
+ * <p><b>Thread safety.</b> A client is thread-safe and reuses its connections, so share one. Calls block. It does not
+ * need to be closed.
+ */
+public final class FabricClient {
+    /** Ignores the fields that a newer manager adds, and defaults those that an older one omits. */
+    private static final ObjectReader READER = Json.mapper()
+            .reader()
+            .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+
+    private final Supplier<ControlClient> transport;
+    private final Consumer<List<String>> managersListener;
+    private final Runnable staleListener;
+
+    private FabricClient(
+            Supplier<ControlClient> transport, Consumer<List<String>> managersListener, Runnable staleListener) {
+        this.transport = transport;
+        this.managersListener = managersListener;
+        this.staleListener = staleListener;
+    }
+
+    /**
+     * Creates a client from an operator file, as written by {@code fabric operator create}, without contacting a
+     * manager. If the file is writable, the client saves new manager addresses, CAs and ID tokens in it.
+     *
+     * @throws IOException if the file is missing or malformed, or its sign-in cannot be renewed
+     */
+    public static FabricClient open(Path operatorFile) throws IOException {
+        OperatorConnection connection = new OperatorConnection(operatorFile);
+        return new FabricClient(connection::client, connection::saveManagers, () -> {});
+    }
+
+    /** Creates a client on an existing transport. For the CLI; this method is not part of the stable API. */
+    public static FabricClient using(ControlClient transport) {
+        return new FabricClient(() -> transport, managers -> {}, () -> {});
+    }
+
+    /** Returns a client that shares this one's connections and runs the listener, in the call, on each stale read. */
+    public FabricClient withStaleListener(Runnable listener) {
+        return new FabricClient(transport, managersListener, listener);
+    }
+
+    /** Returns a summary of the cluster, as seen by the manager that responds. */
+    public Response<StatusResponse> getStatus() {
+        return get("/v1/status", StatusResponse.class);
+    }
+
+    /** Lists the nodes, including devices, ordered by ID. */
+    public Response<List<NodeInfo>> listNodes() {
+        return list("/v1/nodes", NodeInfo.class);
+    }
+
+    /** Lists the nodes, including those that were removed recently. */
+    public Response<List<NodeInfo>> listNodesIncludingRemoved() {
+        return list("/v1/nodes?all=true", NodeInfo.class);
+    }
+
+    /** Returns a node. */
+    public Response<NodeInfo> getNode(String node) {
+        return get(nodePath(node), NodeInfo.class);
+    }
+
+    /** Returns a node, even if it was removed recently. */
+    public Response<NodeInfo> getNodeIncludingRemoved(String node) {
+        return get(nodePath(node) + "?all=true", NodeInfo.class);
+    }
+
+    /** Lists the paths that a node reports to other nodes. */
+    public Response<List<PairInfo>> listPairs(String node) {
+        return list(nodePath(node) + "/pairs", PairInfo.class);
+    }
+
+    /** Approves a pending node. */
+    public Response<NodeInfo> approveNode(String node) {
+        return call("POST", nodePath(node) + "/approve", null, NodeInfo.class);
+    }
+
+    /** Quarantines a node for a duration or, if that is null, until it is released. */
+    public Response<NodeInfo> quarantineNode(String node, String reason, @Nullable Duration duration) {
+        return call("POST", nodePath(node) + "/quarantine", new QuarantineRequest(reason, seconds(duration)), NodeInfo.class);
+    }
+
+    /** Releases a node from quarantine. */
+    public Response<NodeInfo> releaseNode(String node) {
+        return call("POST", nodePath(node) + "/release", null, NodeInfo.class);
+    }
+
+    /** Starts a rotation of a node's WireGuard keys. */
+    public Response<NodeInfo> rotateNodeKeys(String node) {
+        return call("POST", nodePath(node) + "/rotate", null, NodeInfo.class);
+    }
+
+    /** Readmits a node whose certificate expired too long ago to be renewed automatically. */
+    public Response<NodeInfo> renewNode(String node) {
+        return call("POST", nodePath(node) + "/renew", null, NodeInfo.class);
+    }
+
+    /** Renames a node. */
+    public Response<NodeInfo> renameNode(String node, NodeName name) {
+        return call("PUT", nodePath(node) + "/name", new RenameNodeRequest(name), NodeInfo.class);
+    }
+
+    /** Replaces all tags of a node. */
+    public Response<NodeInfo> setTags(String node, Set<String> tags) {
+        return call("PUT", nodePath(node) + "/tags", new SetTagsRequest(new TreeSet<>(tags)), NodeInfo.class);
+    }
+
+    /** Sets whether a node is a hub. */
+    public Response<NodeInfo> setHub(String node, boolean hub) {
+        return call("PUT", nodePath(node) + "/hub", new SetHubRequest(hub), NodeInfo.class);
+    }
+
+    /** Replaces a node's approved routes. With {@code sameSite}, it is a standby for other routers of the subnets. */
+    public Response<NodeInfo> approveRoutes(String node, List<Prefix> routes, boolean sameSite) {
+        String path = nodePath(node) + "/routes?same-site=" + sameSite;
+        return call("PUT", path, new SetRoutesRequest(routes), NodeInfo.class);
+    }
+
+    /** Permanently removes a node and, unless {@code keepToken} is set, revokes its join token. */
+    public Response<?> removeNode(String node, @Nullable String reason, boolean keepToken) {
+        String query = "?keep-token=" + keepToken + (reason == null ? "" : "&reason=" + encode(reason));
+        return call("DELETE", nodePath(node) + query, null, JsonNode.class);
+    }
+
+    /** Lists the nodes that are devices, ordered by ID. */
+    public Response<List<NodeInfo>> listDevices() {
+        return listNodes().select(nodes -> nodes.asArray().removeIf(node -> !node.has("device")), listOf(NodeInfo.class));
+    }
+
+    /** Adds a device. Its configuration is returned only once. */
+    public Response<AddDeviceResponse> addDevice(AddDeviceRequest request) {
+        return call("POST", "/v1/devices", request, AddDeviceResponse.class);
+    }
+
+    /** Imports the peers of a WireGuard server as devices. Admins only. */
+    public Response<GatewayList> importDevices(DeviceImportRequest request) {
+        return call("POST", "/v1/devices/import", request, GatewayList.class);
+    }
+
+    /** Returns the gateways to which devices connect. */
+    public Response<GatewayList> getGateways() {
+        return get("/v1/gateways", GatewayList.class);
+    }
+
+    /** Updates the gateways, their endpoint or their key. Admins only. */
+    public Response<GatewayList> setGateways(SetGatewaysRequest request) {
+        return call("PUT", "/v1/gateways", request, GatewayList.class);
+    }
+
+    /** Creates a join token. The token itself is returned only once. */
+    public Response<CreateTokenResponse> createToken(CreateTokenRequest request) {
+        return call("POST", "/v1/tokens", request, CreateTokenResponse.class);
+    }
+
+    /** Lists the join tokens, ordered by ID, without their secrets. */
+    public Response<List<TokenInfo>> listTokens() {
+        return list("/v1/tokens", TokenInfo.class);
+    }
+
+    /** Returns a join token and the nodes that joined with it. */
+    public Response<TokenDetails> getToken(String id) {
+        return get("/v1/tokens/" + encode(id), TokenDetails.class);
+    }
+
+    /** Revokes a join token. With {@code cascade}, also quarantines the nodes that joined with it. */
+    public Response<TokenInfo> revokeToken(String id, boolean cascade) {
+        return call("DELETE", "/v1/tokens/" + encode(id) + "?cascade=" + cascade, null, TokenInfo.class);
+    }
+
+    /** Returns the topology, hubs, key rotation interval and PSK setting. */
+    public Response<MeshResponse> getMesh() {
+        return get("/v1/mesh", MeshResponse.class);
+    }
+
+    /** Sets the topology and the key rotation interval, which is null for on demand. Admins only. */
+    public Response<MeshResponse> setMesh(MeshSettingsRequest settings) {
+        return call("PUT", "/v1/mesh", settings, MeshResponse.class);
+    }
+
+    /** Enables or disables PSKs, which rotates the keys of every node. Admins only. */
+    public Response<MeshResponse> setPresharedKeys(boolean enabled) {
+        return call("PUT", "/v1/mesh/preshared-keys", new SetPresharedKeysRequest(enabled), MeshResponse.class);
+    }
+
+    /** Returns the access policy, if any, and the nodes that do not enforce it. */
+    public Response<PolicyResponse> getPolicy() {
+        return get("/v1/policy", PolicyResponse.class);
+    }
+
+    /** Sets the access policy if its tests pass. Admins only. */
+    public Response<PolicyImpact> setPolicy(AccessPolicy policy) {
+        return call("PUT", "/v1/policy", policy, PolicyImpact.class);
+    }
+
+    /** Sets a policy that was taken from {@link Response#json}, preserving its unknown fields. Admins only. */
+    public Response<PolicyImpact> setPolicyJson(JsonNode policy) {
+        return call("PUT", "/v1/policy", policy, PolicyImpact.class);
+    }
+
+    /** Removes the access policy, which allows all traffic between nodes. Admins only. */
+    public Response<PolicyImpact> removePolicy() {
+        return call("DELETE", "/v1/policy", null, PolicyImpact.class);
+    }
+
+    /** Runs a policy's tests and returns its impact without applying it. */
+    public Response<PolicyImpact> testPolicy(AccessPolicy policy) {
+        return call("POST", "/v1/policy/test", policy, PolicyImpact.class);
+    }
+
+    /** Explains whether a connection between nodes or addresses is allowed on a port such as {@code tcp/5432}. */
+    public Response<PolicyExplanation> explainPolicy(String from, String to, String port) {
+        String query = "?from=" + encode(from) + "&to=" + encode(to) + "&port=" + encode(port);
+        return get("/v1/policy/explain" + query, PolicyExplanation.class);
+    }
+
+    /** Lists the recent versions of the access policy, with the active one last. */
+    public Response<List<PolicyVersionInfo>> listPolicyVersions() {
+        return get("/v1/policy/versions", JsonNode.class).select(body -> body.path("versions"), listOf(PolicyVersionInfo.class));
+    }
+
+    /** Returns the DNS domain, names and upstreams. */
+    public Response<DnsResponse> getDns() {
+        return get("/v1/dns", DnsResponse.class);
+    }
+
+    /** Adds a DNS record whose target is an address or a node name. */
+    public Response<DnsResponse> addDnsRecord(NodeName name, String target) {
+        return call("POST", "/v1/dns/records", new AddDnsRecordRequest(name, target), DnsResponse.class);
+    }
+
+    /** Removes all DNS records with a name. */
+    public Response<DnsResponse> removeDnsRecords(String name) {
+        return call("DELETE", "/v1/dns/records/" + encode(name), null, DnsResponse.class);
+    }
+
+    /** Sets the cluster's DNS domain. Admins only. */
+    public Response<DnsResponse> setDnsDomain(String domain) {
+        return call("PUT", "/v1/dns/domain", new SetDomainRequest(domain), DnsResponse.class);
+    }
+
+    /** Sets the DNS servers of a private domain. An empty list removes the upstream. Admins only. */
+    public Response<DnsResponse> setDnsUpstream(DnsSettings.Upstream upstream) {
+        return call("PUT", "/v1/dns/upstreams", upstream, DnsResponse.class);
+    }
+
+    /** Lists the address pools in allocation order. */
+    public Response<List<PoolUsage>> listPools() {
+        return list("/v1/ipam/pools", PoolUsage.class);
+    }
+
+    /** Adds an address pool. Admins only. */
+    public Response<PoolUsage> addPool(Prefix pool) {
+        return call("POST", "/v1/ipam/pools", new AddPoolRequest(pool), PoolUsage.class);
+    }
+
+    /** Lists the addresses that are leased, reserved or in cool-down, in ascending order. */
+    public Response<List<AddressInfo>> listAddresses() {
+        return list("/v1/ipam/addresses", AddressInfo.class);
+    }
+
+    /** Reserves an address for a node name. */
+    public Response<AddressInfo> reserveAddress(Address address, NodeName name) {
+        return call("POST", "/v1/ipam/reservations", new ReserveAddressRequest(address, name), AddressInfo.class);
+    }
+
+    /** Removes the reservation of an address or, if it has none, ends its cool-down. */
+    public Response<AddressInfo> releaseAddress(Address address) {
+        return call("DELETE", "/v1/ipam/addresses/" + encode(address.toString()), null, AddressInfo.class);
+    }
+
+    /** Creates an operator. The secret is generated locally, and the managers receive only its hash. Admins only. */
+    public Response<NewOperator> createOperator(String name, AccessLevel access) {
+        OperatorCredential credential = OperatorCredential.generate();
+        CreateOperatorRequest request = new CreateOperatorRequest(credential.id(), name, access.text(), credential.hash());
+        return call("POST", "/v1/operators", request, JsonNode.class).select(body -> body, body -> NewOperator.of(decode(body, CreateOperatorResponse.class), credential));
+    }
+
+    /** Lists the operators, ordered by ID. */
+    public Response<List<OperatorInfo>> listOperators() {
+        return list("/v1/operators", OperatorInfo.class);
+    }
+
+    /** Revokes an operator by name or ID. Admins only. */
+    public Response<?> revokeOperator(String operator) {
+        return call("DELETE", "/v1/operators/" + encode(operator), null, JsonNode.class);
+    }
+
+    /** Returns the identity provider settings, if any. */
+    public Response<IdentityProviderResponse> getIdentityProvider() {
+        return get("/v1/identity-provider", IdentityProviderResponse.class);
+    }
+
+    /** Sets the identity provider. Admins only. */
+    public Response<IdentityProviderResponse> setIdentityProvider(IdentityProviderSettings settings) {
+        return call("PUT", "/v1/identity-provider", settings, IdentityProviderResponse.class);
+    }
+
+    /** Removes the identity provider, which revokes access for all its users. Admins only. */
+    public Response<IdentityProviderResponse> removeIdentityProvider() {
+        return call("DELETE", "/v1/identity-provider", null, IdentityProviderResponse.class);
+    }
+
+    /** Returns the caller's name and role, and the identity provider with which users can sign in. */
+    public Response<SignInOptions> getSignInOptions() {
+        return get("/v1/sign-in", SignInOptions.class);
+    }
+
+    /** Creates a single-use link that signs in to the web UI as the calling operator. */
+    public Response<SignInLink> createSignInLink() {
+        return call("POST", "/v1/sign-in/links", null, SignInLink.class);
+    }
+
+    /** Lists the token, netmap and CA signing keys. */
+    public Response<List<SigningKeyInfo>> listSigningKeys() {
+        return list("/v1/signing-keys", SigningKeyInfo.class);
+    }
+
+    /** Starts a signing key rotation, which completes automatically. Admins only. */
+    public Response<SigningKeyInfo> rotateSigningKey(SigningKeyType key) {
+        return call("POST", "/v1/signing-keys/" + key.text() + "/rotate", null, SigningKeyInfo.class);
+    }
+
+    /** Retires an old generation of a signing key, which invalidates everything it signed. Admins only. */
+    public Response<SigningKeyInfo> retireSigningKey(SigningKeyType key, int generation) {
+        String path = "/v1/signing-keys/" + key.text() + "/retire";
+        return call("POST", path, new RetireKeyRequest(generation), SigningKeyInfo.class);
+    }
+
+    /** Re-encrypts the cluster's secrets with a new sealing key. Admins only. */
+    public Response<SealingKeyRotationResponse> rotateSealingKey() {
+        return call("POST", "/v1/sealing-key/rotate", null, SealingKeyRotationResponse.class);
+    }
+
+    /** Resets the cluster time to the time on which the managers' clocks agree. Admins only. */
+    public Response<SetTimeResponse> resetTime() {
+        return call("POST", "/v1/time", null, SetTimeResponse.class);
+    }
+
+    /**
+     * Returns one page of the audit log.
+     *
+     * @param nodeLog whether to read the separate log of changes that nodes made themselves
+     * @param after the entry number after which to start; null for the latest entries
+     * @param limit the maximum number of entries, from 1 to 1000
+     */
+    public Response<AuditPage> readAuditLog(boolean nodeLog, @Nullable Long after, int limit) {
+        String query = "?nodes=" + nodeLog + "&limit=" + limit + (after == null ? "" : "&after=" + after);
+        return get("/v1/audit" + query, AuditPage.class);
+    }
+
+    /** Opens a sealed backup of the latest state. The caller must close the stream. Admins only. */
+    public InputStream openBackup() {
+        try {
+            return transport.get().openStream("/v1/backup");
+        } catch (ControlException e) {
+            throw new FabricClientException(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    private <T> Response<T> get(String path, Class<T> type) {
+        return call("GET", path, null, type);
+    }
+
+    private <T> Response<T> call(String method, String path, @Nullable Object body, Class<T> type) {
+        JsonNode response = send(transport.get(), method, path, body);
+        return new Response<>(response, isStale(response), json -> decode(json, type));
+    }
+
+    private <T> Response<List<T>> list(String path, Class<T> itemType) {
+        ControlClient client = transport.get();
+        ArrayNode items = JsonNodeFactory.instance.arrayNode();
+        boolean stale = false;
+        String query = "";
+        while (true) {
+            JsonNode page = send(client, "GET", path + query, null);
+            page.path("items").forEach(items::add);
+            stale |= isStale(page);
+            if (!page.path("next").isString()) {
+                return new Response<>(items, stale, listOf(itemType));
+            }
+            query = (path.contains("?") ? "&after=" : "?after=") + encode(page.path("next").asString());
+        }
+    }
+
+    private JsonNode send(ControlClient client, String method, String path, @Nullable Object body) {
+        JsonNode response;
+        try {
+            String text = client.call(method, path, body, String.class);
+            response = text.isEmpty() ? JsonNodeFactory.instance.objectNode() : Json.mapper().readTree(text);
+        } catch (ControlException e) {
+            String message = e.status() == ControlException.UNREACHABLE && e.slug().equals("unreachable")
+                    ? "cannot reach any manager at " + String.join(", ", client.managers())
+                            + "; check that they are running and reachable from this host"
+                    : String.valueOf(e.getMessage());
+            throw new FabricClientException(message, e);
+        } catch (JacksonException e) {
+            throw FabricClientException.unreadable(e);
+        }
+        if (isStale(response)) {
+            staleListener.run();
+        }
+        managersListener.accept(client.advertisedManagers());
+        return response;
+    }
+
+    private static boolean isStale(JsonNode response) {
+        return response.path("stale").asBoolean(false);
+    }
+
+    /** Decodes with data binding, because {@code RecordCodec} does not support unwrapped components. */
+    private static <T> T decode(JsonNode json, Class<T> type) {
+        return READER.forType(type).readValue(json);
+    }
+
+    private static <T> Function<JsonNode, List<T>> listOf(Class<T> type) {
+        return items -> items.valueStream().map(item -> decode(item, type)).toList();
+    }
+
+    private static @Nullable Long seconds(@Nullable Duration duration) {
+        return duration == null ? null : duration.toSeconds();
+    }
+
+    private static String nodePath(String node) {
+        return "/v1/nodes/" + encode(node);
+    }
+
+    private static String encode(String value) {
+        return URLEncoder.encode(value, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+}

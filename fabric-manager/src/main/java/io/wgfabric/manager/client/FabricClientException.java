@@ -1,0 +1,56 @@
+package io.wgfabric.manager.client;
+
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.Rejection;
+import io.wgfabric.core.wire.ProblemType;
+import tools.jackson.core.JacksonException;
+
+/** Thrown when a manager rejects a request or no manager completes it. The message is a single line for a user. */
+public final class FabricClientException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final ControlException failure;
+
+    /** Creates an exception with the given {@link #status} and {@link #type}, for example in a test. */
+    public FabricClientException(int status, String type, String message) {
+        this(message, new ControlException(status, type, message));
+    }
+
+    FabricClientException(String message, ControlException failure) {
+        super(message, failure);
+        this.failure = failure;
+    }
+
+    static FabricClientException unreadable(JacksonException cause) {
+        String message = "cannot parse the manager's response; check whether it runs a newer version";
+        return new FabricClientException(message, new ControlException(200, "unreadable", message, cause));
+    }
+
+    /** Returns the HTTP status, or 0 if no manager responded. */
+    public int status() {
+        return failure.status();
+    }
+
+    /**
+     * Returns the last segment of the problem type (RFC 9457), such as {@code not-found}. The client itself reports
+     * {@code unreachable}, {@code untrusted}, {@code unanswered}, {@code interrupted} and {@code unreadable}.
+     */
+    public String type() {
+        return failure.slug();
+    }
+
+    /** Returns whether the request failed with this API error. */
+    public boolean is(ProblemType type) {
+        return failure.is(type);
+    }
+
+    /** Returns whether the state machine rejected the command for this reason. */
+    public boolean is(Rejection.Reason reason) {
+        return failure.is(reason);
+    }
+
+    /** Returns whether a manager rejected the request, so that nothing changed and a retry would fail too. */
+    public boolean isRejection() {
+        return failure.isRejection();
+    }
+}

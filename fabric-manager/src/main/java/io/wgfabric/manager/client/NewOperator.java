@@ -1,0 +1,25 @@
+package io.wgfabric.manager.client;
+
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.wire.CreateOperatorResponse;
+import io.wgfabric.manager.storage.OperatorFile;
+
+/**
+ * An operator that was just created.
+ *
+ * @param access the role: {@code viewer}, {@code operator} or {@code admin}
+ * @param file the contents of its operator file, which hold the only copy of its secret
+ */
+public record NewOperator(OperatorId id, String name, String access, String file) {
+    static NewOperator of(CreateOperatorResponse created, OperatorCredential credential) {
+        OperatorFile file = new OperatorFile(created.cluster(), created.managers(), created.authority(), credential.reveal());
+        return new NewOperator(created.id(), created.name(), created.access(), Json.mapper().writeValueAsString(file));
+    }
+
+    @Override
+    public String toString() {
+        return "NewOperator[" + id + "]";
+    }
+}

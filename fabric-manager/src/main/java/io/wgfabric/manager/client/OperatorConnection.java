@@ -1,0 +1,40 @@
+package io.wgfabric.manager.client;
+
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.storage.OperatorFile;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Keeps a client in sync with an operator file, whose ID token, CA and manager addresses can change. Thread-safe. */
+final class OperatorConnection {
+    private final Path file;
+    private OperatorFile contents;
+    private ControlClient client;
+
+    OperatorConnection(Path file) throws IOException {
+        this.file = file;
+        contents = OperatorFile.read(file).refreshIfDue(file);
+        client = ManagerClients.forOperator(file);
+    }
+
+    /** Returns the client, reconnecting if the file has changed. */
+    synchronized ControlClient client() {
+        try {
+            OperatorFile current = OperatorFile.read(file).refreshIfDue(file);
+            if (!current.equals(contents)) {
+                client = ManagerClients.forOperator(file);
+                contents = current;
+            }
+            return client;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e.getMessage(), e);
+        }
+    }
+
+    synchronized void saveManagers(List<String> addresses) {
+        ManagerClients.updateManagerAddresses(file, addresses);
+    }
+}
