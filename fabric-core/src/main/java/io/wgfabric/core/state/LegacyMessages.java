@@ -21,7 +21,7 @@ final class LegacyMessages {
                 <= %s is the fabric itself; to have %s forward there for others: fabric node hub %s
             %s is not a routable subnet <= %s is not routed between hosts
             %s overlaps the approved subnet route %s <= %s overlaps with %s, which is routed through a node
-            %s overlaps with %s behind %s; approve it with --same-site if both lead to the same hosts, otherwise \
+            %s overlaps with %s behind %s; approve it with --standby if both lead to the same hosts, otherwise \
             renumber one site \
                 <= %s overlaps with %s behind %s; if both lead to the same machines, approve it with --same-site, \
             else renumber one site
@@ -131,7 +131,7 @@ final class LegacyMessages {
                 <= node %s offers no address at which others reach it; a hub needs one
             node %s does not advertise %s; it advertises %s <= node %s does not offer %s; it offers %s
             node %s has no quarantine that expired at %s <= node %s is in no quarantine that was to end by %s
-            node %s has not offered to be a hub; run 'fabric peer offer hub' on that node \
+            node %s has not offered to be a hub; run 'fabric peer advertise-routes hub' on that node \
                 <= node %s does not offer to forward for others; who runs that machine says 'fabric peer offer hub' \
             there
             node %s is already quarantined: %s <= node %s is quarantined already: %s

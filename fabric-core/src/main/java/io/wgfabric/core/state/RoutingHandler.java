@@ -87,7 +87,7 @@ final class RoutingHandler {
             return HandlerResult.rejected(
                     node.id(),
                     Reason.INVALID,
-                    "node %s has not offered to be a hub; run 'fabric peer offer hub' on that node",
+                    "node %s has not offered to be a hub; run 'fabric peer advertise-routes hub' on that node",
                     node.name());
         }
         if (!command.hub() && isLastHub(tx, node)) {
@@ -267,7 +267,7 @@ final class RoutingHandler {
                 .findFirst()
                 .map(route -> Message.of(
                         "%s overlaps with %s behind %s;"
-                                + " approve it with --same-site if both lead to the same hosts, otherwise renumber"
+                                + " approve it with --standby if both lead to the same hosts, otherwise renumber"
                                           + " one site",
                         network,
                         route,
