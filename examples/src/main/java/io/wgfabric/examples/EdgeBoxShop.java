@@ -74,7 +74,10 @@ final class EdgeBoxShop {
         return Bytes.sha256(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Returns the join token for an order's boxes. A retry within a minute returns the same token on any member. */
+    /**
+     * Places a customer's order and returns the token with which the ordered edge boxes join the cluster. A retry
+     * within a minute returns the same token on any member.
+     */
     CompletionStage<String> sell(String customer, String order, int boxes) {
         CreateTokenRequest tokenRequest =
                 CreateTokenRequest.builder().uses(boxes).ttl(Duration.ofDays(7)).build();

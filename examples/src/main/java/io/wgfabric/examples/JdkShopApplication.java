@@ -13,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The example shop on the JDK's built-in HTTPS server. Edge boxes and staff share one port.
+ * An example edge box shop that embeds a manager in the JDK's built-in HTTPS server. Edge boxes and staff share one port.
  *
  * <pre>
  * POST /customers/CUSTOMER/orders/ORDER/BOXES    returns a join token

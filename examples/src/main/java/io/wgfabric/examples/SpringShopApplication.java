@@ -21,8 +21,8 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
 /**
- * The example shop on Spring Boot, with the same routes as {@link JdkShopApplication}. Spring discovers the library's
- * Jackson module automatically.
+ * An example edge box shop that embeds a manager in Spring Boot. It has the same routes as {@link JdkShopApplication}.
+ * Spring discovers the library's Jackson module automatically.
  */
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableAutoConfiguration

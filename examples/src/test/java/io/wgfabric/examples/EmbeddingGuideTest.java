@@ -43,7 +43,10 @@ class EmbeddingGuideTest {
         return pattern.matcher(text).results().map(match -> match.group(1)).toList();
     }
 
-    /** The guide's servers need fixed ports, so this test only compiles them. {@code .ci/release} runs them. */
+    /**
+     * Verifies that the documented examples compile and print the documented output. The guide's servers need fixed
+     * ports, so this test only compiles them. {@code .ci/release} runs them.
+     */
     @Test
     void examplesCompileAndPrintDocumentedOutput(@TempDir Path directory) throws IOException {
         List<String> arguments = new ArrayList<>(

@@ -19,10 +19,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests real agents in network namespaces against a shop of three identically configured processes. Requires root. */
+/**
+ * Tests the example shop end to end, with three server processes and real agents in network namespaces. Requires root.
+ */
 @Tag("embedding")
 class ShopEndToEndTest {
-    /** The number of boxes for each of the two customers. */
+    /** The number of edge boxes that each of the two test customers orders. */
     private static final int BOXES = Integer.getInteger("boxes", 10);
 
     @ParameterizedTest
@@ -92,7 +94,8 @@ class ShopEndToEndTest {
     }
 
     /**
-     * Waits until every box has a session with all hubs, so that reconnection loss is not attributed to a key rotation.
+     * Waits until every edge box has a WireGuard session with all hubs. Otherwise packets lost while reconnecting would
+     * be attributed to a key rotation.
      */
     private static void awaitAllHubs(List<FabricNode> boxes) {
         String countSessions = "wg show wgf0 latest-handshakes | grep -cvw 0 || :";

@@ -18,8 +18,8 @@ final class ShopTestDriver {
     private static final String STAFF_KEY = "test staff key";
 
     /**
-     * Disables DNS, because the JDK server does a reverse lookup for each client and the test network has no DNS
-     * server.
+     * The JVM option that disables DNS lookups. The JDK server does a reverse lookup for each client, and the test
+     * network has no DNS server.
      */
     private static final String NO_DNS_OPTION = "-Djdk.net.hosts.file=/etc/hosts";
 

@@ -153,7 +153,7 @@ public final class Agent implements AutoCloseable {
         return Optional.ofNullable(receiver.removalReason());
     }
 
-    /** Returns the latest revision at which every peer was on its desired interface slot. */
+    /** Returns the latest netmap revision at which every peer was on its intended interface, main or spare. */
     public Revision convergedRevision() {
         return reporter.status().converged().revision();
     }

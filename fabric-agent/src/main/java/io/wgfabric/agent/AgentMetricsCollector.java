@@ -22,7 +22,11 @@ final class AgentMetricsCollector {
     private PublicKey mainKey;
     private long rotations;
 
-    /** @param interfaces supplies the last observed interface state, or null before the first reconcile pass */
+    /**
+     * Creates a collector that reads from the given agent components.
+     *
+     * @param interfaces supplies the last observed interface state, or null before the first reconcile pass
+     */
     AgentMetricsCollector(
             NodeStore store,
             String backend,

@@ -41,10 +41,13 @@ public final class CertificateRenewer {
     private final ControlClient client;
     private final InstantSource clock;
 
-    /** Measures retry delays, so that a brief forward jump of the wall clock cannot postpone a retry for days. */
+    /**
+     * The monotonic clock that measures retry delays. A brief forward jump of the wall clock therefore cannot postpone
+     * a retry for days.
+     */
     private final InstantSource monotonicClock;
 
-    /** The status of the certificate and trust bundle that were stored at the last check. */
+    /** The cached properties of the node's certificate and trust bundle, as of the last renewal check. */
     private CertificateStatus status;
 
     private X509Certificate activeCertificate;
@@ -52,7 +55,7 @@ public final class CertificateRenewer {
     private int generation;
     private Instant nextAttempt = Instant.MIN;
 
-    /** When to switch to a certificate from the active CA, or null if the node already has one. */
+    /** When to request a certificate from the active CA after a CA rotation, or null if the node has one. */
     private @Nullable Instant caSwitchTime;
 
     private boolean rejectedAsExpired;
@@ -137,12 +140,15 @@ public final class CertificateRenewer {
         return changed;
     }
 
-    /** Returns the generation of the CA that issued the client's certificate, or 0 if that CA is no longer trusted. */
+    /** Returns the sequence number of the CA that issued the node's certificate, or 0 if that CA is untrusted. */
     public synchronized int caGeneration() {
         return generation;
     }
 
-    /** Returns whether it is time to switch to the active CA. Nodes switch at staggered times. */
+    /**
+     * Returns whether it is time to replace the certificate with one from the active CA after a CA rotation. Nodes
+     * switch at staggered times.
+     */
     private boolean isCaSwitchDue(Instant now) {
         if (status.issuedByActiveCa()) {
             caSwitchTime = null;

@@ -65,12 +65,16 @@ final class DesiredNetworkFactory {
         }
     }
 
-    /** Returns the desired state with every peer on its initial path. */
+    /** Returns the desired interface state at startup, before any path to a peer has been probed. */
     static DesiredNetwork of(Netmap netmap, Member self, WireGuardKeys keys) {
         return of(netmap, self, keys, List.of());
     }
 
-    /** @param attached see {@link LocalContext} */
+    /**
+     * Returns the desired interface state at startup, given the subnets attached to this host.
+     *
+     * @param attached see {@link LocalContext}
+     */
     static DesiredNetwork of(Netmap netmap, Member self, WireGuardKeys keys, Collection<Prefix> attached) {
         ActualNetwork absent = new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
         PathSelector paths = new PathSelector();
@@ -118,8 +122,9 @@ final class DesiredNetworkFactory {
     }
 
     /**
-     * Returns the allowed IPs of each peer: its own addresses and subnet routes if it is direct, plus those of the
-     * nodes and devices that it forwards for. A spoke's hub also gets the pools and the subnet routes of other spokes.
+     * Returns the WireGuard allowed IPs of each peer. These are its own addresses and subnet routes if it is direct,
+     * plus those of the nodes and devices that it forwards for. A spoke's hub also gets the pools and the subnet routes
+     * of other spokes.
      */
     private static Map<NodeId, Set<Prefix>> allowedIpsByPeer(Netmap netmap, Member self, LocalContext context) {
         Map<NodeId, Set<Prefix>> allowedIps = new HashMap<>();
@@ -168,7 +173,10 @@ final class DesiredNetworkFactory {
                 .toList();
     }
 
-    /** Returns the subnet routes of nodes that are not in a spoke's netmap, excluding the spoke's own subnets. */
+    /**
+     * Returns the subnet routes that a spoke reaches through its hub. They belong to nodes that are not in the spoke's
+     * netmap, and exclude the spoke's own subnets.
+     */
     private static List<Prefix> routesViaHub(Netmap netmap, Member self, LocalContext context) {
         return netmap.routesViaHubs().stream()
                 .filter(route -> !routes(self).contains(route) && !context.isAttached(route))
@@ -239,8 +247,8 @@ final class DesiredNetworkFactory {
     }
 
     /**
-     * Returns the key and port of a slot. The phase that installs a new key starts once all online nodes have left the
-     * slot; offline nodes catch up later.
+     * Returns the private key and listen port of the main or spare WireGuard interface. The phase that installs a new
+     * key starts once all online nodes have left the slot; offline nodes catch up later.
      */
     private static InterfaceKey slotKey(Member self, WireGuardKeys keys, InterfaceSlot slot) {
         KeyRotation.Phase switchPhase =
@@ -249,9 +257,10 @@ final class DesiredNetworkFactory {
     }
 
     /**
-     * Returns the private key to configure on a slot, normally the published one. The spare slot gets its next key
-     * before publication, because no peer uses it yet. The main slot does not: changing its key ends its sessions, and
-     * if the rotation were then aborted, peers would move back to sessions that still look alive to them.
+     * Returns the private key for the main or spare interface, normally the one that matches the netmap. The spare slot
+     * gets its next key before publication, because no peer uses it yet. The main slot does not: changing its key ends
+     * its sessions, and if the rotation were then aborted, peers would move back to sessions that still look alive to
+     * them.
      */
     private static PrivateKey key(Member self, WireGuardKeys keys, InterfaceSlot slot) {
         PrivateKey next = keys.next(slot);
@@ -281,8 +290,8 @@ final class DesiredNetworkFactory {
     }
 
     /**
-     * Returns whether the node is preparing its spare slot. A rotating node sets it up before peers learn the key, so
-     * that their first handshake succeeds.
+     * Returns whether the node is setting up its spare WireGuard interface for a key rotation. A rotating node sets it
+     * up before peers learn the key, so that their first handshake succeeds.
      */
     private static boolean preparesSpare(Member self) {
         KeyRotation.Phase phase = phase(self);
@@ -290,8 +299,8 @@ final class DesiredNetworkFactory {
     }
 
     /**
-     * Returns a pair's PSK on a slot, or null if it is not known yet. An unpublished key has no generation yet and
-     * therefore no PSK.
+     * Returns the PSK shared with a peer on the main or spare interface, or null if it is not known yet. An unpublished
+     * key has no generation yet and therefore no PSK.
      */
     private static @Nullable PresharedKey psk(
             Member self,

@@ -49,15 +49,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the WireGuard interface for devices while this node is a gateway. All gateways share one key and have a peer
- * entry for every device, so a device can connect to any of them. Each gateway has routes only to the devices assigned
- * to it. Confined to the reconcile thread unless a method states otherwise.
+ * Manages the WireGuard interface through which a gateway node serves devices (clients without an agent). All gateways
+ * share one key and have a peer entry for every device, so a device can connect to any of them. Each gateway has routes
+ * only to the devices assigned to it. Confined to the reconcile thread unless a method states otherwise.
  */
 final class DeviceGateway {
     private static final Logger LOGGER = System.getLogger(DeviceGateway.class.getName());
     private static final int KEEPALIVE_SECONDS = 25;
 
-    /** A handshake younger than this may not have been reported to the managers yet. */
+    /** The time that a device's handshake may take to be reported to the managers. */
     private static final Duration REPORT_LAG = Duration.ofSeconds(5);
 
     /** The last reported handshake of a device and the sequence number of that report. */
@@ -76,7 +76,10 @@ final class DeviceGateway {
     private @Nullable WireGuardBackend tunnel;
     private String lastError = "";
 
-    /** This field and the next are confined to the reporter thread. */
+    /**
+     * The last report sent to the managers for each device. This field and the next are confined to the reporter
+     * thread.
+     */
     private final Map<NodeId, LastReport> lastReports = new HashMap<>();
 
     private long sequence;
@@ -97,7 +100,10 @@ final class DeviceGateway {
         void run() throws IOException;
     }
 
-    /** Runs an action and logs a failure once, so that it does not disrupt the mesh. */
+    /**
+     * Runs a gateway operation and logs any failure instead of throwing it, so that the mesh is not disrupted. A
+     * repeated failure is logged at debug level.
+     */
     private void runLoggingErrors(IoAction action) {
         try {
             action.run();
@@ -109,8 +115,8 @@ final class DeviceGateway {
     }
 
     /**
-     * Removes the peer entries that the netmap no longer allows, before the packet filter drops their rules. Also
-     * removes the entry of a device that is about to be dialed, so that it is recreated.
+     * Removes the WireGuard peer entries of devices that the netmap no longer allows. This happens before the packet
+     * filter drops their rules. Also removes the entry of a device that is about to be dialed, so that it is recreated.
      */
     void removeStalePeers(Netmap netmap, Member self) {
         GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
@@ -266,7 +272,7 @@ final class DeviceGateway {
         return missingKeys;
     }
 
-    /** Stores the keys fetched from a manager for the next pass. Thread-safe. */
+    /** Stores the gateway keys fetched from a manager, for the next reconcile pass to apply. Thread-safe. */
     void setKeys(GatewayKeys newKeys) {
         fetched.set(newKeys);
         keysListener.run();

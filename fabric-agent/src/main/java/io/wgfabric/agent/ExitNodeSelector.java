@@ -78,8 +78,8 @@ public final class ExitNodeSelector {
     }
 
     /**
-     * Applies the selection, whether or not the agent is running. A running agent detects the change and configures the
-     * exit node's peer entry.
+     * Applies the exit node selection to this host, whether or not the agent is running. A running agent detects the
+     * change and configures the exit node's peer entry.
      */
     private static void apply(NodeStore store, IdentityStore.Identity identity) throws IOException {
         String interfaceName = identity.interfaceName();

@@ -20,7 +20,7 @@ final class HeartbeatSuppressor {
     /** The number of heartbeats skipped since the last one was sent. */
     private int skipped;
 
-    /** The status in the last heartbeat, or null unless the response allowed idle mode. */
+    /** The status sent in the last heartbeat, or null if the manager did not allow skipping heartbeats. */
     private @Nullable Heartbeat lastStatus;
 
     private long stream;
@@ -43,12 +43,12 @@ final class HeartbeatSuppressor {
         return true;
     }
 
-    /** Returns whether this heartbeat, or one skipped just before it, is the first of a period. */
+    /** Returns whether a cycle of {@code period} heartbeats starts at this heartbeat or one just skipped. */
     boolean isPeriodStart(int period) {
         return count % period <= skipped;
     }
 
-    /** Returns whether this heartbeat, or one skipped just before it, is the last of a period. */
+    /** Returns whether a cycle of {@code period} heartbeats ends at this heartbeat or one just skipped. */
     boolean isPeriodEnd(int period) {
         return (count + 1) % period <= skipped;
     }
@@ -60,7 +60,7 @@ final class HeartbeatSuppressor {
         lastStatus = null;
     }
 
-    /** Enters idle mode, which lasts while the given stream stays open and the status is unchanged. */
+    /** Starts skipping heartbeats for as long as the given netmap stream stays open and the status is unchanged. */
     void enterIdle(long openStream, Heartbeat status) {
         stream = openStream;
         lastStatus = openStream == 0 ? null : status;

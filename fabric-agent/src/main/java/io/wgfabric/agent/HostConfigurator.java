@@ -23,8 +23,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configures the host around the WireGuard interfaces: the packet filter, IP forwarding, DNS, and exceptions in
- * third-party firewalls that would drop overlay traffic. Confined to the reconcile thread.
+ * Configures the host's packet filter, IP forwarding, DNS and third-party firewalls for overlay traffic. Confined to
+ * the reconcile thread.
  */
 final class HostConfigurator implements ReconcileLoop.Host {
     private static final Logger LOGGER = System.getLogger(HostConfigurator.class.getName());
@@ -37,7 +37,10 @@ final class HostConfigurator implements ReconcileLoop.Host {
     private final PacketFilter filter;
     private final DnsConfigurator dns;
 
-    /** Third-party firewalls get an exception for the device interface only on a gateway. */
+    /**
+     * The third-party firewall exceptions for a node that is not a gateway. Only a gateway gets an exception for the
+     * device interface.
+     */
     private final FirewallExceptions meshExceptions;
 
     private final FirewallExceptions gatewayExceptions;
@@ -45,7 +48,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
     /** The last forwarding configuration from the managers that this host did not apply in full. */
     private ForwardingConfigurator.@Nullable Config lastRestricted;
 
-    /** The netmap from which the next two fields were derived. */
+    /** The netmap from which the cached packet filter configuration and access rules were derived. */
     private @Nullable Netmap filterNetmap;
 
     private PacketFilter.@Nullable Config filterScope;

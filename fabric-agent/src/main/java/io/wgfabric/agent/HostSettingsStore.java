@@ -40,7 +40,11 @@ public final class HostSettingsStore {
 
     private record DnsSetting(boolean on) {}
 
-    /** @param boot the boot ID at the time of the change, which the kernel does not keep across reboots */
+    /**
+     * The address families for which the agent has enabled host-wide IP forwarding.
+     *
+     * @param boot the boot ID at the time of the change, which the kernel does not keep across reboots
+     */
     private record ForwardingState(String boot, Set<String> families) {}
 
     /** Returns the exit node setting, or empty if it was never set. */
@@ -94,7 +98,11 @@ public final class HostSettingsStore {
         return directory.readIfExists(NodeFile.QUARANTINE, QuarantineState.class).map(QuarantineState::why);
     }
 
-    /** @param reason null once the quarantine has ended */
+    /**
+     * Stores the reason why this node is quarantined.
+     *
+     * @param reason null once the quarantine has ended
+     */
     void saveQuarantineReason(@Nullable String reason) throws IOException {
         if (reason == null) {
             directory.delete(NodeFile.QUARANTINE);

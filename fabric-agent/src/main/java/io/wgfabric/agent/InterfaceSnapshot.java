@@ -17,7 +17,10 @@ import java.util.stream.Stream;
 
 /** A snapshot of the node's WireGuard interfaces, together with the netmap in use at the time. */
 record InterfaceSnapshot(Netmap netmap, ActualNetwork actual, Instant takenAt) {
-    /** The maximum age of a snapshot from which a manager reports a node's observed endpoint. */
+    /**
+     * The maximum age at which a snapshot may still be used to look up a peer's endpoint. A manager reports that
+     * endpoint to the peer.
+     */
     private static final Duration MAX_AGE = Duration.ofSeconds(2);
 
     /** Returns a peer's endpoint on the main interface, if it has a live session. */
@@ -37,7 +40,7 @@ record InterfaceSnapshot(Netmap netmap, ActualNetwork actual, Instant takenAt) {
                 && takenAt.plus(MAX_AGE).isBefore(now);
     }
 
-    /** Returns the observed source address of each manager. */
+    /** Returns the underlay address from which WireGuard receives each manager's packets. */
     Map<NodeId, Address> managerAddresses() {
         Map<NodeId, Address> addresses = new TreeMap<>();
         for (Netmap.Member member : netmap.members()) {

@@ -167,8 +167,8 @@ public final class JoinClient {
     }
 
     /**
-     * Fails if a pool in the token overlaps with an attached subnet. The running agent warns about pools added after
-     * the token was issued.
+     * Fails if an overlay address pool in the join token overlaps a subnet attached to this host. The running agent
+     * warns about pools added after the token was issued.
      */
     private static void requireNoOverlap(
             JoinToken token, List<HostNetworks.AttachedAddress> attached, Set<String> overlayInterfaces) {
@@ -306,7 +306,10 @@ public final class JoinClient {
         }
     }
 
-    /** Returns the hash that identifies a retry with the same token, so that the token itself is never stored. */
+    /**
+     * Returns the SHA-256 hash of a join token in hex. It identifies a retry with the same token, so that the token
+     * itself is never stored.
+     */
     private static String sha256(String text) {
         return Bytes.sha256(text.getBytes(StandardCharsets.UTF_8)).hex();
     }

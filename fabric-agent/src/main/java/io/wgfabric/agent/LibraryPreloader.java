@@ -20,7 +20,11 @@ import org.bouncycastle.math.ec.rfc8032.Ed25519;
 public final class LibraryPreloader extends Thread {
     private final boolean joining;
 
-    /** @param joining whether a request to a manager precedes the tunnel setup */
+    /**
+     * Creates the preloader thread without starting it.
+     *
+     * @param joining whether a request to a manager precedes the tunnel setup
+     */
     public LibraryPreloader(boolean joining) {
         super("fabric-preload");
         this.joining = joining;

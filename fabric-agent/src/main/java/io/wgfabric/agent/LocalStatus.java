@@ -225,8 +225,8 @@ public record LocalStatus(
     }
 
     /**
-     * Returns a copy with round-trip times for all peers that have a session or are relayed. May block for several
-     * seconds.
+     * Pings all peers that have a session or are relayed, and returns a copy with their round-trip times. May block for
+     * several seconds.
      */
     public LocalStatus withRoundTrips() {
         Instant now = Instant.now();

@@ -39,7 +39,11 @@ final class NetmapReceiver implements AutoCloseable {
     private volatile boolean awaitingApproval;
     private volatile Runnable onStream = () -> {};
 
-    /** @param onChange called when the netmap changes, or the node is quarantined or removed */
+    /**
+     * Creates a receiver for this node's netmaps.
+     *
+     * @param onChange called when the netmap changes, or the node is quarantined or removed
+     */
     NetmapReceiver(
             NodeId node,
             VerifiedNetmapStore netmapStore,
@@ -55,8 +59,8 @@ final class NetmapReceiver implements AutoCloseable {
     }
 
     /**
-     * Restores the stored netmap before the watch starts. The managers in that netmap are tried after the preferred
-     * ones, which may be wrong or no longer exist.
+     * Loads the stored netmap from disk before the netmap update stream is opened. The managers in that netmap are
+     * tried after the preferred ones, which may be wrong or no longer exist.
      */
     void restore(SignedNetmap stored, List<String> preferredManagers) {
         try {
@@ -82,7 +86,7 @@ final class NetmapReceiver implements AutoCloseable {
         watch.start();
     }
 
-    /** Reopens the watch on a new connection, after the client certificate or an address has changed. */
+    /** Reopens the netmap stream on a new connection after the client certificate or an address has changed. */
     void reopen() {
         watch.reopen();
     }
@@ -113,17 +117,17 @@ final class NetmapReceiver implements AutoCloseable {
         return netmapStore.rejectedCount();
     }
 
-    /** Returns the number of watch streams opened since this process started. */
+    /** Returns the number of netmap streams opened since this process started. */
     long streamCount() {
         return watch.streamCount();
     }
 
-    /** Returns the number of the open watch stream, starting at 1, or 0 if none is open. */
+    /** Returns the sequence number of the open netmap stream, starting at 1, or 0 if none is open. */
     long currentStream() {
         return watch.currentStream();
     }
 
-    /** Sets the listener that runs when a watch stream opens. */
+    /** Sets the listener that runs when a netmap stream opens. */
     void onStream(Runnable listener) {
         onStream = listener;
     }
@@ -185,7 +189,7 @@ final class NetmapReceiver implements AutoCloseable {
             return tryApply(() -> netmapStore.acceptDelta(line)) && !netmapStore.needsFull();
         }
 
-        /** Applies an update and returns whether this manager's stream is still usable. */
+        /** Applies a netmap update and returns whether the stream that delivered it is still usable. */
         private boolean tryApply(NetmapUpdate update) {
             try {
                 accept(update.apply());

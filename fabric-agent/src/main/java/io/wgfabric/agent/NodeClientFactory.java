@@ -39,7 +39,11 @@ public final class NodeClientFactory {
         return client;
     }
 
-    /** @param managers {@code HOST:PORT} of each manager to try */
+    /**
+     * Returns a client that connects to the given managers with the node's certificate.
+     *
+     * @param managers {@code HOST:PORT} of each manager to try
+     */
     public static ControlClient of(NodeStore store, List<String> managers) throws IOException {
         ReloadableKeyManager keyManager = keyManager(store.identityStore());
         ClusterTrustManager trust = trustManager(store.identityStore());

@@ -11,17 +11,23 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Selects the peer reports for each heartbeat, to keep it small. It includes changed peers, plus a round-robin share of
- * all peers in case a manager missed a report. Managers extrapolate handshake ages between reports. Not thread-safe.
+ * Selects which per-peer status reports go into each heartbeat, so that heartbeats stay small. It includes changed
+ * peers, plus a round-robin share of all peers in case a manager missed a report. Managers extrapolate handshake ages
+ * between reports. Not thread-safe.
  */
 final class PeerReportSampler {
-    /** The number of heartbeats over which every peer is reported once, unless there are too many peers. */
+    /**
+     * The target number of heartbeats within which every peer's status is reported once. A cycle takes longer if there
+     * are too many peers.
+     */
     static final int HEARTBEATS_PER_CYCLE = 4;
 
     private Map<NodeId, PairReport> reported = new HashMap<>();
     private int cursor;
 
     /**
+     * Returns the per-peer reports to include in the next heartbeat.
+     *
      * @param all all reports, in a stable order
      * @param afterIdle whether heartbeats were skipped before this one, in which case it covers a full cycle
      */

@@ -48,12 +48,18 @@ final class PresharedKeyCache {
     private volatile Map<PeerPair, PresharedKey> cached;
     private volatile Set<PeerPair> needed = Set.of();
     private StateVersion syncedVersion = StateVersion.NONE;
-    /** This field and the next are confined to the reporter thread. */
+    /**
+     * The delay before a failed PSK request is retried. This field and the next are confined to the reporter thread.
+     */
     private Duration retryDelay = WatchClient.MIN_BACKOFF;
 
     private boolean retryScheduled;
 
-    /** @param onNewKeys called when new keys arrive */
+    /**
+     * Creates a cache of this node's PSKs.
+     *
+     * @param onNewKeys called when new keys arrive
+     */
     PresharedKeyCache(
             NodeStore store, ControlClient client, NodeId self, ScheduledExecutorService executor, Runnable onNewKeys) {
         this.store = store.keyStore();
@@ -73,7 +79,10 @@ final class PresharedKeyCache {
         }
     }
 
-    /** Returns the pair formed by two nodes' published keys on a slot. Its generation is 0 if it uses no PSK. */
+    /**
+     * Returns the identifier of the PSK that two nodes share on their main or spare interfaces. Its generation is 0 if
+     * it uses no PSK.
+     */
     static PeerPair pair(Member self, Member other, InterfaceSlot slot) {
         return new PeerPair(
                 Math.min(self.keys().generation(slot), other.keys().generation(slot)),
@@ -82,7 +91,7 @@ final class PresharedKeyCache {
                 other.keys().key(slot));
     }
 
-    /** Returns a pair's PSK, or null if it has not been fetched yet. */
+    /** Returns the PSK for a pair of nodes, or null if it has not been fetched yet. */
     @Nullable PresharedKey get(PeerPair pair) {
         return cached.get(pair);
     }
@@ -103,8 +112,8 @@ final class PresharedKeyCache {
     }
 
     /**
-     * Returns the pairs that need a PSK. Includes pairs that currently have no peer entry, because they may need one
-     * while no manager is reachable.
+     * Returns the node pairs for which this node needs a PSK. Includes pairs that currently have no peer entry, because
+     * they may need one while no manager is reachable.
      */
     static Set<PeerPair> needed(Netmap netmap, Member self) {
         Set<PeerPair> pairs = new LinkedHashSet<>();
@@ -126,8 +135,8 @@ final class PresharedKeyCache {
     }
 
     /**
-     * Returns whether a node's new spare key is published. The PSKs are fetched between its publication and its first
-     * use.
+     * Returns whether the netmap already lists the new key of a node's spare interface during a key rotation. The PSKs
+     * are fetched between its publication and its first use.
      */
     private static boolean hasPublishedSpareKey(Member member) {
         return member.usesSpare() || DesiredNetworkFactory.phase(member) == KeyRotation.Phase.READY;

@@ -6,29 +6,36 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Schedules the agent's next reconcile pass: immediately after a change, soon while changes are pending, and less often
- * on an overloaded host. Confined to the reconcile thread, except for {@link #wake} and {@link #onLinkChange}.
+ * Schedules the agent's next reconcile pass. It runs immediately after a change, soon while changes are pending, and
+ * less often on an overloaded host. Confined to the reconcile thread, except for {@link #wake} and
+ * {@link #onLinkChange}.
  */
 final class ReconcileScheduler {
     /** The interval between passes while there is no netmap. With a netmap, the path selector sets the interval. */
     static final Duration RESYNC_INTERVAL = Duration.ofSeconds(5);
 
-    /** The delay after a system error. */
+    /** The delay before a reconcile pass is retried after a system error. */
     static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-    /** The minimum delay while changes are pending. */
+    /** The minimum delay between reconcile passes while interface changes are pending. */
     private static final Duration MIN_POLL_DELAY = Duration.ofMillis(60);
 
-    /** The maximum delay while changes are pending. Without progress, the delay grows by 50% on each pass. */
+    /**
+     * The maximum delay between reconcile passes while interface changes are pending. Without progress, the delay grows
+     * by 50% on each pass.
+     */
     private static final Duration MAX_POLL_DELAY = Duration.ofSeconds(1);
 
     /**
-     * The delay after a slow pass, as a multiple of its duration. Without it, many busy agents on one host would starve
-     * the managers and WireGuard of CPU.
+     * The delay after a slow reconcile pass, as a multiple of that pass's duration. Without it, many busy agents on one
+     * host would starve the managers and WireGuard of CPU.
      */
     private static final int THROTTLE_FACTOR = 8;
 
-    /** The lower factor used while other nodes are waiting for pending changes or an unfinished rotation. */
+    /**
+     * The lower value that replaces {@link #THROTTLE_FACTOR} while other nodes are waiting for this node. They may be
+     * waiting for pending changes or an unfinished key rotation.
+     */
     private static final int URGENT_THROTTLE_FACTOR = 2;
 
     private final AgentClock clock;
@@ -75,7 +82,7 @@ final class ReconcileScheduler {
         urgent = false;
     }
 
-    /** Sleeps during a pass without counting the time toward its duration. */
+    /** Sleeps during a reconcile pass, excluding the sleep from the pass's measured duration. */
     void sleep(Duration duration) {
         long deadline = clock.nanoTime() + duration.toNanos();
         for (long remaining = duration.toNanos(); remaining > 0; remaining = deadline - clock.nanoTime()) {
@@ -95,7 +102,7 @@ final class ReconcileScheduler {
     }
 
     /**
-     * Returns the next delay while changes are pending.
+     * Returns the delay before the next reconcile pass while interface changes are pending.
      *
      * @param progressed whether there was progress since the last pass
      */

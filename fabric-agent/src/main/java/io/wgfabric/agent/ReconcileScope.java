@@ -17,9 +17,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the peers for the next reconcile pass, so that the cost of a pass is proportional to the change. An
- * incremental pass covers peers whose netmap entry changed or whose path needs attention. A full pass runs after a
- * change that other peers depend on, or when the system reports an external change.
+ * Selects which peers the next reconcile pass covers: all of them, or only those that changed. The cost of a pass is
+ * therefore proportional to the change. An incremental pass covers peers whose netmap entry changed or whose path needs
+ * attention. A full pass runs after a change that other peers depend on, or when the system reports an external change.
  *
  * <p>A resync runs every {@link ReconcileScheduler#RESYNC_INTERVAL} regardless. It is a full pass unless the node is
  * idle in a large mesh. In that case it covers only peers without a session, and full passes run at the idle probe
@@ -36,22 +36,22 @@ final class ReconcileScope {
     private final AtomicBoolean fullPassRequested = new AtomicBoolean();
     private final Supplier<Optional<ActivityCounters>> counterSource;
 
-    /** The netmap on which the interfaces have converged, or null while changes are pending. */
+    /** The netmap that the interfaces fully match, or null while changes are pending. */
     private @Nullable Netmap converged;
 
-    /** The counters before the last full pass, or empty if the next resync must be a full pass. */
+    /** The traffic counters read before all peers were last reconciled, or empty to force a full resync. */
     private Optional<ActivityCounters> baseline = Optional.empty();
 
     private long lastFullPassNanos;
     private long lastResyncNanos;
 
     /**
-     * The counters from which a node detects that it is idle.
+     * The packet counters and host settings version that a node compares over time to detect that it is idle.
      *
      * @param settingsVersion see {@link HostSettingsStore#settingsVersion}
      */
     record ActivityCounters(InterfaceCounters packets, long settingsVersion) {
-        /** Returns whether the only traffic since the baseline was pings and replies, and no host setting changed. */
+        /** Returns whether the node was idle since the given sample: only ping traffic, and no host setting changed. */
         boolean isIdleSince(ActivityCounters before, int nodeCount) {
             InterfaceCounters old = before.packets;
             long bytes = packets.bytes() - old.bytes();
@@ -62,13 +62,17 @@ final class ReconcileScope {
         }
     }
 
-    /** @param counterSource reads the counters, or returns empty if they are unavailable */
+    /**
+     * Creates a scope that uses the given activity counters to detect an idle node.
+     *
+     * @param counterSource reads the counters, or returns empty if they are unavailable
+     */
     ReconcileScope(Supplier<Optional<ActivityCounters>> counterSource) {
         this.counterSource = counterSource;
     }
 
     /**
-     * The peers covered by an incremental pass.
+     * The peers covered by an incremental reconcile pass.
      *
      * @param evaluated the nodes whose paths are evaluated: the reconciled nodes and the hubs, which act as relays
      * @param reconciled the nodes whose peer entries are reconciled
@@ -76,7 +80,7 @@ final class ReconcileScope {
      * @param idle whether the netmap is unchanged and no path needs attention
      */
     record PeerSubset(Netmap evaluated, Netmap reconciled, List<Member> removed, boolean idle) {
-        /** Returns the public keys of the peer entries to read for the given nodes and the removed ones. */
+        /** Returns the WireGuard public keys of the given nodes and of the nodes removed from the netmap. */
         Set<PublicKey> keys(Netmap netmap) {
             Set<PublicKey> keys = new HashSet<>();
             netmap.members().forEach(member -> keys.add(member.keys().main()));
@@ -85,7 +89,7 @@ final class ReconcileScope {
         }
     }
 
-    /** Makes the next pass a full pass. */
+    /** Makes the next reconcile pass cover all peers. */
     void requestFullPass() {
         fullPassRequested.set(true);
     }
@@ -137,7 +141,11 @@ final class ReconcileScope {
         return Duration.ofNanos(Math.max(0, ReconcileScheduler.RESYNC_INTERVAL.toNanos() - (now - lastResyncNanos)));
     }
 
-    /** @param selected the nodes whose paths need attention; changed nodes are added to this set */
+    /**
+     * Returns the peers to reconcile after a netmap or path change, or null if all must be reconciled.
+     *
+     * @param selected the nodes whose paths need attention; changed nodes are added to this set
+     */
     @SuppressWarnings("ReferenceEquality")
     private static @Nullable PeerSubset subset(Netmap before, Netmap current, Member self, Set<NodeId> selected) {
         if (self.isGateway() || !before.header().equals(current.header())) {

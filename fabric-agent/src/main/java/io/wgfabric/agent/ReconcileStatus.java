@@ -21,7 +21,7 @@ record ReconcileStatus(
     static final ReconcileStatus NONE =
             new ReconcileStatus(StateVersion.NONE, StateVersion.NONE, List.of(), PeerStats.NONE, Instant.EPOCH);
 
-    /** Returns the status after the plan for the given netmap version has been applied. */
+    /** Returns the status after the interface changes for the given netmap version have been applied. */
     ReconcileStatus after(StateVersion version, ReconcilePlan plan, PeerStats newStats, Instant time) {
         boolean reportAwaited = plan.changes().isEmpty() && plan.pendingPeers().size() <= Heartbeat.MAX_AWAITED;
         return new ReconcileStatus(

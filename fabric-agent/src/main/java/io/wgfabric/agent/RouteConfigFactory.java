@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the policy routing configuration, which sends packets into the overlay, around it, or through the locally
+ * Builds this host's policy routing configuration. It sends packets into the overlay, around it, or through the locally
  * selected exit node. Traffic to managers stays on the underlay, so that the agent can reach them while the overlay or
  * the exit node is down. Used by the reconcile thread, except that another thread resolves host names.
  */

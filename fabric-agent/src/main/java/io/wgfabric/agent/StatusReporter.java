@@ -41,8 +41,8 @@ final class StatusReporter {
     private static final String HEARTBEAT_PATH = "/v1/heartbeat";
 
     /**
-     * Every nth heartbeat also goes to a secondary manager, because the watched manager may be compromised and
-     * misreport this node's state.
+     * The interval, in heartbeats, at which a heartbeat is also sent to a second manager. The manager that streams the
+     * netmap may be compromised and misreport this node's state.
      */
     private static final int SECONDARY_PERIOD = 3;
 
@@ -58,11 +58,12 @@ final class StatusReporter {
     /** How long all managers must be unreachable before a warning is logged. */
     private static final Duration UNREACHABLE_WARNING_DELAY = Duration.ofSeconds(30);
 
-    /** Every nth heartbeat rereads the attached subnets, even without a change notification. */
+    /** The interval, in heartbeats, at which the host's subnets are reread even without a change notification. */
     private static final int NETWORK_REFRESH_PERIOD = 3;
 
     /**
-     * Every nth heartbeat checks for route leaks, and queries STUN if no manager has observed this node over WireGuard.
+     * The interval, in heartbeats, between checks for overlay traffic that bypasses the tunnel. STUN is queried at the
+     * same interval if no manager has observed this node over WireGuard.
      */
     private static final int DIAGNOSTICS_PERIOD = 12;
 
@@ -78,7 +79,7 @@ final class StatusReporter {
     private final InstantSource clock;
     private final Instant startedAt;
 
-    /** Written only by the reconcile thread. */
+    /** The result of the latest reconcile pass. Written only by the reconcile thread. */
     private volatile ReconcileStatus status = ReconcileStatus.NONE;
 
     /**
@@ -107,6 +108,8 @@ final class StatusReporter {
     private boolean heartbeatScheduled;
 
     /**
+     * Creates a reporter that sends this node's status through the given client.
+     *
      * @param backend supplies the name of the WireGuard implementation
      * @param executor a single-threaded executor; shutting it down stops the reports
      */
@@ -141,8 +144,8 @@ final class StatusReporter {
     }
 
     /**
-     * Ends idle mode immediately, because the new stream may go to a manager that has no recent heartbeat from this
-     * node.
+     * Sends a heartbeat at once if a netmap stream opens while heartbeats are being skipped. The new stream may go to a
+     * manager that has no recent heartbeat from this node.
      */
     void onStreamOpened() {
         executor.execute(() -> {
@@ -156,7 +159,7 @@ final class StatusReporter {
         return status;
     }
 
-    /** Returns the time of the last contact with a manager, by heartbeat or watch stream, or null if there was none. */
+    /** Returns when a heartbeat or the netmap stream last reached a manager, or null if neither has. */
     @Nullable Instant lastContact() {
         return lastContact;
     }
@@ -187,7 +190,11 @@ final class StatusReporter {
         });
     }
 
-    /** @param reason the reason why the access policy is not fully enforced, or empty if it is */
+    /**
+     * Sets the access policy enforcement problem to report in heartbeats.
+     *
+     * @param reason the reason why the access policy is not fully enforced, or empty if it is
+     */
     void setUnfilteredReason(String reason) {
         unfilteredReason = reason;
     }
@@ -210,7 +217,11 @@ final class StatusReporter {
         runHeartbeat(false);
     }
 
-    /** @param periodic whether this is a periodic heartbeat, which may be skipped */
+    /**
+     * Renews the certificate if it is due, then sends or skips one heartbeat.
+     *
+     * @param periodic whether this is a periodic heartbeat, which may be skipped
+     */
     private void runHeartbeat(boolean periodic) {
         if (executor.isShutdown() || receiver.removalReason() != null) {
             return;
@@ -286,15 +297,15 @@ final class StatusReporter {
     }
 
     /**
-     * Returns whether this node can do without heartbeat responses. A node behind a NAT needs them to learn its
-     * endpoint.
+     * Returns whether this node may skip heartbeats because it needs nothing from the responses. A node behind a NAT
+     * needs them to learn its endpoint.
      */
     private boolean canIdle() {
         Netmap.Member self = receiver.self();
         return self != null && self.endpoints().reflexive() == null && duty == null && !gateway.isMissingKeys();
     }
 
-    /** Returns a heartbeat without the counters and ages, which change constantly. */
+    /** Returns the heartbeat content without its constantly changing counters and ages, for detecting changes. */
     private Heartbeat stableStatus() {
         ReconcileStatus current = status;
         return buildHeartbeat(
@@ -363,8 +374,8 @@ final class StatusReporter {
     }
 
     /**
-     * Processes a heartbeat response and returns whether it allows idle mode. Managers of the first release send an
-     * empty body.
+     * Processes a heartbeat response and returns whether it allows this node to skip heartbeats while idle. Managers of
+     * the first release send an empty body.
      */
     private boolean handleResponse(String manager, String body) {
         if (body.isBlank()) {

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VerifiedNetmapStore {
     /**
-     * The maximum total size of the deltas, as a multiple of the full netmap's size, before a new full netmap is
-     * requested.
+     * The limit on the total size of stored deltas, as a multiple of the full netmap's size. Beyond it, a new full
+     * netmap is requested.
      */
     private static final int MAX_GROWTH = 2;
 
@@ -33,7 +33,10 @@ public final class VerifiedNetmapStore {
     private final NodeId self;
     private final NetmapVerifier verifier;
 
-    /** Adds jitter, so that nodes that started together do not all request a full netmap at once. */
+    /**
+     * The delta size limit {@link #MAX_GROWTH} plus random jitter. The jitter keeps nodes that started together from
+     * all requesting a full netmap at once.
+     */
     private final double maxGrowth = MAX_GROWTH + ThreadLocalRandom.current().nextDouble();
 
     private volatile StateVersion latestVersion;
@@ -41,10 +44,15 @@ public final class VerifiedNetmapStore {
     private volatile boolean needsFull;
     private final AtomicLong rejectedCount = new AtomicLong();
 
-    /** The oldest signing key generation that is not retired. Restored from the stored netmap after a restart. */
+    /**
+     * The sequence number of the oldest netmap signing key that is still accepted. Restored from the stored netmap
+     * after a restart.
+     */
     private volatile int minSignerGeneration = 1;
 
     /**
+     * Creates a store for the netmaps of one node.
+     *
      * @param self the node that owns the store
      * @throws IOException if the latest seen version cannot be read
      */
@@ -67,19 +75,19 @@ public final class VerifiedNetmapStore {
     }
 
     /**
-     * Returns the number of netmaps rejected since this process started, excluding deltas that failed only because of a
-     * gap.
+     * Returns the number of netmaps rejected since this process started. Deltas that failed only because an earlier one
+     * was missed are not counted.
      */
     long rejectedCount() {
         return rejectedCount.get();
     }
 
-    /** Returns whether a full netmap is needed, because of a gap or because too many deltas have accumulated. */
+    /** Returns whether a full netmap is needed, because a delta was missed or too many have accumulated. */
     boolean needsFull() {
         return needsFull;
     }
 
-    /** Returns the query string for opening a watch stream, so that the manager sends only what the node is missing. */
+    /** Returns the query string for opening a netmap stream, so that the manager sends only missing updates. */
     String watchQuery(boolean full) {
         VerifiedNetmap base = current;
         StateVersion latest = latestVersion;
@@ -94,8 +102,8 @@ public final class VerifiedNetmapStore {
     }
 
     /**
-     * Restores the valid part of the stored netmap so that the tunnels can come up, even if a later version has been
-     * seen.
+     * Loads the verifiable part of the stored netmap at startup, so that the tunnels can come up. It does so even if a
+     * later version has been seen.
      *
      * @throws CryptoException if no part of it can be verified
      */

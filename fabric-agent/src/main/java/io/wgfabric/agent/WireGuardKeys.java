@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node's private WireGuard keys: one per interface slot, plus a slot's next key during a rotation. They never leave
- * the node. Immutable.
+ * The private keys of a node's main and spare WireGuard interfaces, plus their next keys during a rotation. They never
+ * leave the node. Immutable.
  *
  * @param nextMain generated and persisted before it is published, so that a crash in between loses nothing
  */
@@ -61,7 +61,7 @@ record WireGuardKeys(
                 : new WireGuardKeys(main, spare, nextMain, key);
     }
 
-    /** Returns a copy in which the slot's next key has become its current key. */
+    /** Returns a copy in which the next key of the given interface (main or spare) has become its current key. */
     WireGuardKeys promoted(InterfaceSlot slot) {
         PrivateKey key = next(slot);
         if (key == null) {
@@ -73,9 +73,10 @@ record WireGuardKeys(
     }
 
     /**
-     * Returns the keys for the current rotation phase. A slot's next key is generated when its phase starts. It is
-     * promoted once published, or discarded if the phase ends first. An outgoing key is kept while the interface still
-     * uses it, because a restarted agent recognizes its own interface by that key.
+     * Returns the keys after generating, promoting or discarding new keys as the key rotation phase requires. A slot's
+     * next key is generated when its phase starts. It is promoted once published, or discarded if the phase ends first.
+     * An outgoing key is kept while the interface still uses it, because a restarted agent recognizes its own interface
+     * by that key.
      *
      * @param self this node's entry in the latest netmap
      */

@@ -239,7 +239,8 @@ class DesiredNetworkFactoryTest {
     }
 
     /**
-     * The lower generation of the two ends applies. A peer whose PSK is not known yet is never configured without one.
+     * Verifies that two nodes derive their PSK from the older of the secret versions that their keys refer to. A peer
+     * whose PSK is not known yet is never configured without one.
      */
     @Test
     void usesPskOfLowerGeneration() {
@@ -274,7 +275,10 @@ class DesiredNetworkFactoryTest {
         return network.peers().get(0).mainPsk();
     }
 
-    /** A key gets its generation when it is published. No handshake uses it before then. */
+    /**
+     * Verifies that a WireGuard key has no PSK until the node has published the key. A key gets its generation when it
+     * is published. No handshake uses it before then.
+     */
     @Test
     void unpublishedKeyHasNoPsk() {
         WireGuardKeys keys = ownKeys.withNext(InterfaceSlot.SPARE, PrivateKey.generate(new SecureRandom()));
@@ -324,7 +328,8 @@ class DesiredNetworkFactoryTest {
     }
 
     /**
-     * The router advertises three subnets: one attached to this host, one inside an attached subnet, and one that is
+     * Verifies that a route to an advertised subnet is installed unless this host is attached to that subnet. The
+     * router advertises three subnets: one attached to this host, one inside an attached subnet, and one that is
      * remote.
      */
     @Test

@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Tests that every pair has exactly one handshake initiator, in random meshes with rotating and unreachable nodes. */
+/**
+ * Tests that exactly one of any two nodes initiates the WireGuard handshake, in random meshes. The meshes include
+ * unreachable nodes and nodes that are rotating their keys.
+ */
 class HandshakeInitiatorPropertyTest {
     private static final int SEEDS = 300;
     private static final int NODES = 8;

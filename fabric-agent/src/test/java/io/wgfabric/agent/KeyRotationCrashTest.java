@@ -47,10 +47,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Simulates key rotations in a mesh and checks that every pair stays connected in both directions after every change.
- * Rotations involve one or several nodes, and either complete or abort in any phase. Agents receive netmaps at random
- * times, get PSKs one by one while PSKs are turned on and off, and crash after any change. Failure messages include the
- * seed.
+ * Tests that all nodes stay connected to each other during simulated key rotations with agent crashes. Both directions
+ * are checked after every change. Rotations involve one or several nodes, and either complete or abort in any phase.
+ * Agents receive netmaps at random times, get PSKs one by one while PSKs are turned on and off, and crash after any
+ * change. Failure messages include the seed.
  */
 class KeyRotationCrashTest {
     private static final int NODES = 4;
@@ -100,7 +100,7 @@ class KeyRotationCrashTest {
             return netmap.member(id).orElseThrow();
         }
 
-        /** Returns the interface slot through which packets to the address are routed. */
+        /** Returns the index of the WireGuard interface (main or spare) that routes packets to the address. */
         int egressSlot(Address target) {
             boolean spare = tunnel.read().spare().routes().containsKey(target.toPrefix());
             return spare ? ActualNetwork.SPARE : ActualNetwork.MAIN;
@@ -269,7 +269,10 @@ class KeyRotationCrashTest {
             }
         }
 
-        /** Returns whether both nodes have a live session on the slot and their allowed IPs permit the packet. */
+        /**
+         * Returns whether a packet can pass from one node to the other on the given WireGuard interface. Both nodes
+         * need a live session there, and their allowed IPs must permit the packet.
+         */
         private static boolean accepts(SimulatedAgent from, SimulatedAgent to, int slot) {
             ActualPeer sending = entry(from, to, slot);
             ActualPeer receiving = entry(to, from, slot);

@@ -157,7 +157,10 @@ class NetmapDeltaPersistenceTest {
         assertEquals(2, currentRevision(restored()));
     }
 
-    /** A crash during a write can truncate the file at any byte, and the restarted agent must still use it. */
+    /**
+     * Verifies that the complete lines of a truncated netmap file are restored. A crash during a write can truncate the
+     * file at any byte, and the restarted agent must still use it.
+     */
     @Test
     void restoresCompleteLinesOfTruncatedFile() throws IOException {
         VerifiedNetmapStore netmapStore = netmapStore();

@@ -124,7 +124,10 @@ class NodeStoreTest {
         assertFalse(Files.exists(temp.resolve("node")));
     }
 
-    /** A path that ends in a dot cannot be removed, just like a mount point (rmdir(2): EINVAL and EBUSY). */
+    /**
+     * Verifies that erasing the store empties its directory even if the directory cannot be deleted. A path that ends
+     * in a dot cannot be removed, just like a mount point (rmdir(2): EINVAL and EBUSY).
+     */
     @Test
     void undeletableDirectoryIsLeftEmpty() throws IOException {
         NodeStore store = new NodeStore(temp.resolve("node").resolve("."));
@@ -179,10 +182,7 @@ class NodeStoreTest {
         assertFalse(restarted.toString().contains("PrivateKey("), "toString() must not contain private keys");
     }
 
-    /**
-     * Creates a directory at the temporary file's path, so that the write fails at that point as if the process had
-     * crashed.
-     */
+    /** Makes the next write of the named file fail, as in a crash, by putting a directory at its temporary path. */
     private Path block(String name) throws IOException {
         Path file = temp.resolve("node").resolve(name);
         return Files.createDirectories(file.resolveSibling(name + ".new").resolve("blocker"));

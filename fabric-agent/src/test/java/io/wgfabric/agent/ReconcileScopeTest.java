@@ -68,7 +68,7 @@ class ReconcileScopeTest {
         assertNull(next(), "the first pass must be a full pass");
     }
 
-    /** Runs a pass that converges. */
+    /** Simulates a successful reconcile pass and returns the peers that it covered. */
     private ReconcileScope.@Nullable PeerSubset next(NodeId... unstable) {
         members.sort(Comparator.comparing(Member::id));
         Netmap netmap = new Netmap(ClusterId.of(1), 1, new Revision(1), mtu, List.of(), members);

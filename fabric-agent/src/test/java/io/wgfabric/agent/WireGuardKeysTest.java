@@ -74,7 +74,10 @@ class WireGuardKeysTest {
         assertNull(promoted.next(InterfaceSlot.SPARE));
     }
 
-    /** An agent that crashes before replacing the interface's key must still recognize the old key after a restart. */
+    /**
+     * Verifies that an old private key is kept for as long as a WireGuard interface still uses it. An agent that
+     * crashes before replacing the interface's key must still recognize the old key after a restart.
+     */
     @Test
     void retainsKeyStillInstalledOnInterface() {
         WireGuardKeys withNextKey = keys.withNext(InterfaceSlot.SPARE, next);

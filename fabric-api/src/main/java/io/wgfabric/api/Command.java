@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Command {
 
     /**
-     * Returns the minimum feature level that this command's field values require, because older managers cannot read
-     * fields that were added later.
+     * Returns the minimum cluster feature level (compatibility version) that this command's fields require. Older
+     * managers cannot read fields that were added later.
      */
     default int contentFeatureLevel() {
         return 1;
@@ -126,7 +126,7 @@ public sealed interface Command {
         }
     }
 
-    /** Deletes the reservation of an address or, if it has none, ends its cool-down. */
+    /** Deletes an address's reservation or, if it has none, ends the cool-down that delays its reuse. */
     record ReleaseAddress(Address address) implements Command {
         public ReleaseAddress {
             Objects.requireNonNull(address);
@@ -217,14 +217,14 @@ public sealed interface Command {
     }
 
     /**
-     * Resets the state's time to the cluster time on which the managers' clocks agree, even if that moves it backward.
-     * Anything that a wrong clock dated in the future is moved to the present and keeps its duration.
+     * Resets the replicated state's clock to the time on which the managers agree, even if that is earlier. Anything
+     * that a wrong clock dated in the future is moved to the present and keeps its duration.
      */
     record SetTime() implements Command {}
 
     /**
-     * Allows a node that was offline for too long to renew its certificate, as if the certificate had just expired. The
-     * node keeps its name, addresses and keys.
+     * Allows a node to renew a certificate that expired too long ago for normal renewal. The certificate is treated as
+     * if it had just expired. The node keeps its name, addresses and keys.
      */
     record RenewNode(NodeId node) implements Command {
         public RenewNode {
@@ -293,6 +293,9 @@ public sealed interface Command {
      */
     record SetIdentityProvider(@Nullable IdentityProvider provider) implements Command {}
 
-    /** A command that the fabric creates for itself or its nodes. Applications must not create or implement these. */
+    /**
+     * A command that the cluster submits internally, on its own behalf or for a node. Applications must not create or
+     * implement these.
+     */
     non-sealed interface Internal extends Command {}
 }

@@ -50,14 +50,14 @@ public sealed interface Event {
 
     record AddressReserved(Address address, NodeName name) implements Event {}
 
-    /** The reservation of an address was deleted, or its cool-down was ended. */
+    /** An address was freed: its reservation was deleted, or the cool-down that delays its reuse was ended. */
     record AddressReleased(Address address) implements Event {}
 
     record OperatorCreated(OperatorId operator) implements Event {}
 
     record OperatorRevoked(OperatorId operator) implements Event {}
 
-    /** A generation of a signing key was published, activated or retired. */
+    /** A version (generation) of a signing key was published, activated or retired. */
     record SigningKeyChanged(SigningKeyType key, SigningKeyGenerations keys) implements Event {}
 
     record MeshPolicySet(MeshSettings policy) implements Event {}
@@ -77,7 +77,7 @@ public sealed interface Event {
     record PresharedKeysSet(PresharedKeyState keys) implements Event {}
 
     /**
-     * The state's time was reset to the cluster time on which the managers' clocks agree.
+     * The replicated state's clock was reset to the time on which the managers agree.
      *
      * @param letIn the nodes whose quarantine expired early because of the wrong time, and which may need to be
      *     quarantined again

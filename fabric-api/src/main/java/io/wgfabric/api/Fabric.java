@@ -25,8 +25,8 @@ public interface Fabric extends AutoCloseable {
     FabricView view();
 
     /**
-     * Performs a linearizable read: returns a view, confirmed by a quorum, that includes every command acknowledged
-     * before this call.
+     * Returns an up-to-date view of the replicated state, using a linearizable read. The view is confirmed by a quorum
+     * and includes every command acknowledged before this call.
      */
     CompletionStage<FabricView> freshView();
 
@@ -40,15 +40,19 @@ public interface Fabric extends AutoCloseable {
     CompletableFuture<ChangeBatch> changesAfter(Cursor cursor);
 
     /**
-     * Registers a listener that receives the latest view after each change. Rapid changes may be coalesced into one
-     * call, and calls never overlap. The listener must not block, because that delays other listeners.
+     * Registers a listener that receives the latest view of the replicated state after each change. Rapid changes may
+     * be coalesced into one call, and calls never overlap. The listener must not block, because that delays other
+     * listeners.
      */
     Subscription watch(Consumer<FabricView> listener);
 
     @Override
     void close();
 
-    /** The registration of a listener. {@link #close} cancels it and is idempotent. */
+    /**
+     * The registration of a state change listener, which ends when it is closed. {@link #close} cancels it and is
+     * idempotent.
+     */
     interface Subscription extends AutoCloseable {
         @Override
         void close();

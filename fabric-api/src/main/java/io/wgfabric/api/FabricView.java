@@ -32,7 +32,10 @@ public interface FabricView {
 
     Revision revision();
 
-    /** Returns the state's time, which is the latest timestamp carried by a command. The state has no other clock. */
+    /**
+     * Returns the time of the replicated state, which is the latest timestamp of any applied command. The state has no
+     * other clock.
+     */
     Instant time();
 
     /** Returns the cluster, or empty before bootstrap. */
@@ -107,13 +110,13 @@ public interface FabricView {
      */
     Optional<Bytes> sealedSecret(String name);
 
-    /** Returns all sealed secrets, keyed by name. */
+    /** Returns all encrypted cluster secrets, keyed by name. */
     SortedMap<String, Bytes> sealedSecrets();
 
     /** Returns the state of the sealing key, which encrypts the cluster's secrets. */
     SealingKeyState sealingKeyState();
 
-    /** Returns the current generations of a signing key. */
+    /** Returns the versions (generations) of a signing key that are currently trusted. */
     SigningKeyGenerations signingKeyGenerations(SigningKeyType key);
 
     Optional<Operator> operator(OperatorId id);
@@ -128,9 +131,10 @@ public interface FabricView {
     List<AuditEntry> audit();
 
     /**
-     * Returns the last {@code Limits.MAX_ROUTINE_AUDIT_ENTRIES} entries of the routine audit log, oldest first. This
-     * log covers nodes' updates of themselves and automatic commands. It is a separate hash chain so that a frequently
-     * changing node cannot evict administrative entries.
+     * Returns the retained entries of the audit log for automatic commands and nodes' own updates. These are the last
+     * {@code Limits.MAX_ROUTINE_AUDIT_ENTRIES} entries, oldest first. This log covers nodes' updates of themselves and
+     * automatic commands. It is a separate hash chain so that a frequently changing node cannot evict administrative
+     * entries.
      */
     List<AuditEntry> routineAudit();
 

@@ -35,9 +35,12 @@ public record Rejection(Reason reason, String message) {
         ROTATION_WRONG_PHASE("rotation-wrong-phase", Category.CONFLICT),
         /** A manager's software is too old for the command or the cluster. Upgrade that manager. */
         LEVEL_TOO_LOW("level-too-low", Category.CONFLICT),
-        /** The sealing key or the set of managers changed after the command was created. Retry with a new command. */
+        /**
+         * The command is outdated: the key that encrypts the cluster's secrets, or the set of managers, has changed.
+         * Retry with a new command.
+         */
         SEALING_OUTDATED("sealing-outdated", Category.CONFLICT),
-        /** The address is neither reserved nor in cool-down. */
+        /** The address cannot be released, because it is neither reserved nor in its cool-down before reuse. */
         ADDRESS_UNKNOWN("address-unknown", Category.NOT_FOUND),
         /**
          * The signing keys changed after the command was created, or a rotation is in progress. Check the keys, then

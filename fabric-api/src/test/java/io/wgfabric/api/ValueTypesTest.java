@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ValueTypesTest {
 
-    /** Each address has exactly one text form (RFC 5952 section 4). */
+    /** Verifies that each IP address is formatted in one canonical text form (RFC 5952 section 4). */
     @ParameterizedTest
     @CsvSource({
         "10.0.0.1, 10.0.0.1",
@@ -107,7 +107,8 @@ class ValueTypesTest {
     }
 
     /**
-     * The input could be a secret entered in the wrong field, and error messages are returned to clients and logged.
+     * Verifies that parse errors do not include the rejected input. The input could be a secret entered in the wrong
+     * field, and error messages are returned to clients and logged.
      */
     @ParameterizedTest
     @ValueSource(strings = {"swordfish", "swordfish/8", "10.0.0.0/swordfish", "10.0.0.1:swordfish", "[swordfish]:1"})

@@ -44,7 +44,7 @@ abstract class AgentCommand implements Callable<Integer> {
     ManagerAddressOption managerOption = new ManagerAddressOption();
 
     /**
-     * Reads this command's options from the parser, with the same result as picocli.
+     * Reads this command's options from the fast argument parser, with the same result as picocli.
      *
      * @throws IllegalArgumentException if an option is missing or malformed
      */

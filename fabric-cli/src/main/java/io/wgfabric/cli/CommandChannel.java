@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The framed connection between {@link FabricMain} and a {@link CommandServer}. A frame has a type, a length and UTF-8 text.
+ * The connection over which the CLI process has a {@link CommandServer} in the local node run a command. A frame has a type, a length and UTF-8 text.
  *
  * <pre>
  * client   COMMAND        PROCEED                        LINE
@@ -28,13 +28,16 @@ final class CommandChannel implements AutoCloseable {
     static final String SEPARATOR = "\0";
 
     enum FrameType {
-        /** Carries the {@link #buildId}, three terminal capability digits and the arguments. */
+        /**
+         * The frame that requests a command, with the {@link #buildId}, terminal capabilities and arguments. The
+         * capabilities are three digits.
+         */
         COMMAND,
         READY,
         PROCEED,
         OUT,
         ERR,
-        /** Requests a {@code LINE} of standard input. */
+        /** The frame that asks the CLI process for a line of standard input, returned in a {@code LINE} frame. */
         READ_LINE,
         LINE,
         EXIT
@@ -70,7 +73,11 @@ final class CommandChannel implements AutoCloseable {
         }
     }
 
-    /** @throws IOException if the connection is closed or the frame is malformed */
+    /**
+     * Blocks until the next frame arrives and returns it.
+     *
+     * @throws IOException if the connection is closed or the frame is malformed
+     */
     Frame receive() throws IOException {
         ByteBuffer header = read(HEADER_BYTES);
         int type = header.get(0);

@@ -27,9 +27,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Runs CLI commands on behalf of {@link FabricMain} inside a node's already warm JVM. It listens on a Unix domain
- * socket in the node's data directory and serves only that directory's owner and root, who can already read the node's
- * credential and gain no other.
+ * Runs CLI commands inside a running node's JVM, which saves {@link FabricMain} the startup cost. It listens on a Unix
+ * domain socket in the node's data directory and serves only that directory's owner and root, who can already read the
+ * node's credential and gain no other.
  *
  * <p>It declines commands that take file arguments, because a service may see a different file system than the client.
  * It also declines commands that run until interrupted, because they must outlive this node.
@@ -37,10 +37,10 @@ import picocli.CommandLine.ParseResult;
 final class CommandServer implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(CommandServer.class.getName());
 
-    /** Clients beyond this limit run their commands themselves. */
+    /** The maximum number of commands that the server runs at once. Further clients run their commands themselves. */
     private static final int MAX_CONCURRENT_COMMANDS = 8;
 
-    /** Closes connections that stay open too long, for example at an unanswered prompt. */
+    /** The maximum lifetime of a client connection, which ends a command left waiting at a prompt. */
     private static final long CONNECTION_TIMEOUT_SECONDS = 600;
 
     private final Path socketFile;
@@ -188,7 +188,11 @@ final class CommandServer implements AutoCloseable {
     private static final class RemoteTerminal extends Terminal {
         private final CommandChannel client;
 
-        /** @param capabilities one digit each for output, input and color support */
+        /**
+         * Creates a terminal that forwards input and output to the client.
+         *
+         * @param capabilities one digit each for output, input and color support
+         */
         RemoteTerminal(CommandChannel client, String capabilities) {
             super(capabilities.startsWith("1"), capabilities.startsWith("1", 1), capabilities.startsWith("1", 2));
             this.client = client;

@@ -54,6 +54,8 @@ final class CommandTree {
     }
 
     /**
+     * Returns the classes of a command's subcommands.
+     *
      * @param includeProviders whether to include the top-level commands that other modules provide on the class path
      */
     private static List<Class<?>> children(CommandLine parent, boolean includeProviders) {

@@ -26,10 +26,16 @@ import org.jspecify.annotations.Nullable;
  * only if it declines. To start quickly, this class loads few classes and uses no lambdas.
  */
 public final class FabricMain {
-    /** How long the node has to accept a command. A hung node then causes no more delay than a dead manager. */
+    /**
+     * The maximum wait for the local node's process to accept a delegated command. A hung node then causes no more
+     * delay than a dead manager.
+     */
     private static final long READY_TIMEOUT_SECONDS = 1;
 
-    /** How long the node may be silent while it runs a command. Longer than it takes to try every manager in turn. */
+    /**
+     * The maximum wait for output from the local node's process while it runs a delegated command. Longer than it takes
+     * to try every manager in turn.
+     */
     private static final long IDLE_TIMEOUT_SECONDS = 300;
 
     private static final int NOT_HANDLED = -1;

@@ -297,8 +297,8 @@ final class PeerCommand {
         }
 
         /**
-         * Requires that every approved route is still advertised. Other nodes route that traffic through this host, and
-         * would send it unencrypted once the route is withdrawn.
+         * Fails if a subnet route that an operator has approved would no longer be advertised. Other nodes route that
+         * traffic through this host, and would send it unencrypted once the route is withdrawn.
          */
         private static void requireApprovedRoutesRetained(
                 NodeStore store, IdentityStore.Identity identity, List<String> advertised) throws IOException {

@@ -146,7 +146,8 @@ final class ServerCommand {
         }
 
         /**
-         * Gives an API command this process's open manager connections. Returns false if the command cannot run here.
+         * Lets a delegated CLI command reuse this process's open connections to the managers. Returns false if the
+         * command cannot run here.
          */
         private static boolean shareClient(ManagerClients.CachingClientProvider access, Object command) {
             if (!(command instanceof ApiCommand apiCommand)) {
@@ -165,7 +166,7 @@ final class ServerCommand {
             ConsoleLogging.printMessage(err, java.util.logging.Level.SEVERE, FabricCommand.ERROR_PREFIX, message, null);
         }
 
-        /** Removes the shutdown hook, whose exit status 0 is meant only for a requested shutdown. */
+        /** Removes the shutdown hook, so that a failure does not exit with the status 0 of a requested shutdown. */
         private static void removeHook(Thread shutdownHook) {
             try {
                 Runtime.getRuntime().removeShutdownHook(shutdownHook);

@@ -14,8 +14,8 @@ import picocli.CommandLine.Option;
 /** Command-line options of a manager. An omitted option takes its default, or on a restart its previous value. */
 final class ServerOptions {
     /**
-     * Bounds of the election timeout. Below the minimum, a GC pause triggers an election; above the maximum, failover
-     * takes too long.
+     * The minimum accepted Raft election timeout. Below the minimum, a GC pause triggers an election; above the
+     * maximum, failover takes too long.
      */
     private static final int MIN_ELECTION_TIMEOUT_MILLIS = 50;
 
@@ -92,7 +92,8 @@ final class ServerOptions {
     private @Nullable Integer electionTimeout;
 
     /**
-     * Returns the opener of the replicated log. The election timeout is not persisted, so it applies only to this run.
+     * Returns a factory for the Raft log, with the election timeout given on the command line. The election timeout is
+     * not persisted, so it applies only to this run.
      */
     ReplicatedLogFactory replication() {
         if (electionTimeout == null) {

@@ -36,7 +36,7 @@ class IpamCommandTest {
     @SuppressWarnings("NullAway.Init")
     private static TestCluster cluster;
 
-    /** The tests use the addresses that follow this one. */
+    /** The manager's overlay address. The tests use the addresses that follow it. */
     private static Address managerAddress = Address.parse("0.0.0.0");
 
     @BeforeAll

@@ -71,7 +71,10 @@ class PolicyCommandTest {
                         null));
     }
 
-    /** The manager that issued the credential file may be removed later. */
+    /**
+     * Verifies that the CLI adds new managers' addresses to the operator's credential file. The manager that issued the
+     * credential file may be removed later.
+     */
     @Test
     void credentialFileLearnsNewManagerAddresses() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {

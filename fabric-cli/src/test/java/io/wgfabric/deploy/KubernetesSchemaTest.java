@@ -24,7 +24,8 @@ import tools.jackson.databind.JsonNode;
 @Tag("interop")
 class KubernetesSchemaTest {
     /**
-     * The first library checks types and required fields, the second field names. Both run on Debian 12's Node.js 18.
+     * The npm packages that validate the manifests. The first checks types and required fields, the second field names.
+     * Both run on Debian 12's Node.js 18.
      */
     private static final List<String> LIBRARIES = List.of("kubernetes-models@4.5.1", "@kubernetes/client-node@1.4.0");
 

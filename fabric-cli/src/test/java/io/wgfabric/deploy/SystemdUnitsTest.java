@@ -20,7 +20,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("interop")
 class SystemdUnitsTest {
     /**
-     * The exposure score documented in {@code deploy/systemd/README.md}, in tenths. An unrestricted service scores 100.
+     * The highest {@code systemd-analyze security} exposure score that a unit may have, in tenths. It is documented in
+     * {@code deploy/systemd/README.md}. An unrestricted service scores 100.
      */
     private static final String MAX_EXPOSURE = "27";
 

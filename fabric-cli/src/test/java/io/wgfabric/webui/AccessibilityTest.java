@@ -97,7 +97,7 @@ class AccessibilityTest {
         assertAccessible(HeadlessBrowser.DisplayProfile.PHONE);
     }
 
-    /** Proves that the checks can fail, so that a clean result is meaningful. */
+    /** Verifies that the accessibility checks report deliberately injected violations. */
     @Test
     void detectsInjectedViolations() {
         try (HeadlessBrowser browser = new HeadlessBrowser()) {

@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
 final class HeadlessBrowser implements AutoCloseable {
     private static final Path CHROMIUM = Path.of("/usr/bin/chromium-headless-shell");
     private static final Path NODE = Path.of("/usr/bin/node");
-    /** One copy per test process, because unpacking would replace files that another process's driver is loading. */
+    /**
+     * The directory into which this test process unpacks the Playwright driver. Each process has its own, because
+     * unpacking would replace files that another process's driver is loading.
+     */
     private static final Path DRIVER_DIR =
             Path.of("target", "playwright-" + ProcessHandle.current().pid());
 
@@ -39,10 +42,13 @@ final class HeadlessBrowser implements AutoCloseable {
     private static final int WIDTH = 1280;
     private static final int HEIGHT = 900;
 
-    /** Generous, to tolerate a heavily loaded host. */
+    /** The timeout for browser operations, long enough for a heavily loaded host. */
     private static final double TIMEOUT_MILLIS = 60_000;
 
-    /** Shared by all tests in the process, and ends with it. Tests share no cookies or cache. */
+    /**
+     * The Chromium instance that all tests in this process share. It exits with the process. Tests share no cookies or
+     * cache.
+     */
     private static com.microsoft.playwright.@Nullable Browser chromium;
 
     private final List<BrowserContext> contexts = new ArrayList<>();

@@ -44,7 +44,11 @@ final class KeycloakServer implements AutoCloseable {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final Process process;
 
-    /** @param uiPort the port of the manager whose web UI is the redirect target */
+    /**
+     * Starts a Keycloak server.
+     *
+     * @param uiPort the port of the manager whose web UI is the redirect target
+     */
     KeycloakServer(Path logDir, int uiPort) throws IOException {
         Path home =
                 Path.of(Objects.requireNonNull(System.getProperty("keycloak.home"), "this test requires -Pkeycloak"));

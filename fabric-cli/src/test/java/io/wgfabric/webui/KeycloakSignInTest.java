@@ -37,7 +37,10 @@ import org.junit.jupiter.api.io.TempDir;
 class KeycloakSignInTest {
     private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(10);
 
-    /** Extra time for the web UI to notice a rejection. It polls every three seconds, and the host may be busy. */
+    /**
+     * The extra time allowed for the web UI to notice that its sign-in is no longer accepted. It polls every three
+     * seconds, and the host may be busy.
+     */
     private static final Duration UI_POLL_MARGIN = Duration.ofSeconds(6);
 
     @TempDir
@@ -146,7 +149,8 @@ class KeycloakSignInTest {
     }
 
     /**
-     * Calls the manager that did not receive the sign-in configuration directly, using an ID token as the credential.
+     * Sends a request to the second manager, with an ID token as the credential. That manager received the sign-in
+     * configuration only through replication.
      */
     private static String callSecondManager(String idToken, String method, String path) throws IOException {
         OperatorFile admin = OperatorFile.read(fabric.adminFile());

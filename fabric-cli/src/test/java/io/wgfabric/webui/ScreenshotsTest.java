@@ -101,7 +101,8 @@ class ScreenshotsTest {
     }
 
     /**
-     * Reports a pair in a mesh of two offices behind NATs, where most traffic between offices is relayed by a manager.
+     * Returns a fake tunnel status for two nodes in a mesh of two offices behind NATs. Most traffic between the offices
+     * is relayed by a manager.
      */
     private static PairReport pairReport(String name, String other, NodeId otherId, NodeId relay) {
         boolean involvesManager = name.startsWith("m") || other.startsWith("m");
@@ -203,7 +204,7 @@ class ScreenshotsTest {
         }
     }
 
-    /** Slow, because one thread sends the heartbeats of 100 nodes. */
+    /** Captures screenshots of a 100-node cluster. This is slow, because one thread sends all heartbeats. */
     @Test
     @Tag("screenshots")
     void capturesHundredNodeCluster() throws Exception {

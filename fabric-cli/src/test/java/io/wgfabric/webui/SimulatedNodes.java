@@ -39,7 +39,7 @@ final class SimulatedNodes implements AutoCloseable {
     /** A handshake age that marks a session as expired. */
     private static final long EXPIRED_SESSION_SECONDS = 400;
 
-    /** Supplies the report for a pair of nodes, or null to omit the pair. */
+    /** Supplies the tunnel status that one node reports about another, or null to report nothing. */
     interface PairReporter {
         @Nullable PairReport report(String name, NodeId self, String other, NodeId otherId);
     }

@@ -33,7 +33,11 @@ final class WebUiActions {
         return page;
     }
 
-    /** @param file an operator credential file */
+    /**
+     * Opens the web UI in a new page and signs in.
+     *
+     * @param file an operator credential file
+     */
     static Page signIn(HeadlessBrowser browser, HeadlessBrowser.DisplayProfile display, int port, Path file) {
         Page page = open(browser, display, port);
         signIn(page, file);

@@ -303,7 +303,10 @@ class WebUiBrowserTest {
                 .isPresent());
     }
 
-    /** The manager is real, but the test stubs the responses that list the 1,000 nodes and their pairs. */
+    /**
+     * Verifies that in a large mesh the web UI fetches only the selected node's tunnel statuses. The manager is real,
+     * but the test stubs the responses that list the 1,000 nodes and their tunnels.
+     */
     @Test
     void largeMeshFetchesOnlySelectedNodesPairs() {
         Page page = signInAsAdmin();

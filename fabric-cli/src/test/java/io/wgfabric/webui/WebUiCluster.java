@@ -77,9 +77,7 @@ final class WebUiCluster implements AutoCloseable {
                 true);
     }
 
-    /**
-     * A mesh without interfaces, in which {@link SimulatedNodes} sends the manager's heartbeats in place of an agent.
-     */
+    /** A fake agent launcher that creates no interfaces; {@link SimulatedNodes} sends the manager's heartbeats. */
     private final class FakeMesh implements AgentLauncher {
         @Override
         public void check(ServerSettings settings) {
@@ -131,7 +129,11 @@ final class WebUiCluster implements AutoCloseable {
                 .orThrow();
     }
 
-    /** @param json the policy, with single quotes in place of double quotes */
+    /**
+     * Replaces the cluster's access policy.
+     *
+     * @param json the policy, with single quotes in place of double quotes
+     */
     void setPolicy(String json) {
         submit(new Command.SetPolicy(Json.mapper().readValue(json.replace('\'', '"'), AccessPolicy.class)));
     }

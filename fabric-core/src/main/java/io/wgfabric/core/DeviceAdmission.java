@@ -65,7 +65,11 @@ public final class DeviceAdmission {
     private final PresenceTracker presence;
     private final Function<FabricView, Bytes> sealingKey;
 
-    /** @param sealingKey returns the sealing key for a view */
+    /**
+     * Creates the service that adds devices to the cluster.
+     *
+     * @param sealingKey returns the sealing key for a view
+     */
     public DeviceAdmission(
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
@@ -105,7 +109,7 @@ public final class DeviceAdmission {
     }
 
     /**
-     * Makes the managers gateways if the cluster has never had any, and returns the resulting view.
+     * Configures the managers as device gateways if the cluster has never had any, and returns the new state.
      *
      * @param exit whether the gateways must be exit nodes
      */
@@ -217,7 +221,10 @@ public final class DeviceAdmission {
         return updateGateways(actor, request, spec, view -> setGatewaysCommand(view, spec));
     }
 
-    /** Imports an existing WireGuard server, which the gateways replace. Skips peers that are already devices. */
+    /**
+     * Imports the peers of an existing WireGuard server as devices, so that the gateways can replace it. Skips peers
+     * that are already devices.
+     */
     public CompletionStage<GatewayList> importServer(Actor actor, RequestId request, DeviceImportRequest server) {
         return updateGateways(actor, request, server, view -> {
             List<Node> nodes = selectGateways(view, server.gateways());
@@ -325,7 +332,7 @@ public final class DeviceAdmission {
                 addresses);
     }
 
-    /** Returns the gateways in a view. */
+    /** Returns the gateway nodes and their shared settings in the given cluster state. */
     public static GatewayList list(FabricView view) {
         return new GatewayList(gateways(view).stream().map(Node::name).sorted().toList(), gatewaySettings(view));
     }

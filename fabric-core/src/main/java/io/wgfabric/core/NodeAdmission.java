@@ -68,6 +68,8 @@ public final class NodeAdmission {
     private final Predicate<NodeId> isOffline;
 
     /**
+     * Creates the service that admits nodes to the cluster.
+     *
      * @param sealingKey returns the sealing key for a view; a joining manager receives it
      * @param isOffline tests whether a node has stopped sending heartbeats
      */
@@ -239,7 +241,11 @@ public final class NodeAdmission {
         return new RequestId("join:" + hash.hex());
     }
 
-    /** @param minRevision the oldest acceptable netmap revision; may precede the view */
+    /**
+     * Builds the response for a node that has joined, with its certificate and netmap.
+     *
+     * @param minRevision the oldest acceptable netmap revision; may precede the view
+     */
     private JoinResponse buildResponse(FabricView view, NodeId id, Revision minRevision, Bytes certificate) {
         Node node = view.node(id)
                 .filter(member -> !member.isQuarantined())

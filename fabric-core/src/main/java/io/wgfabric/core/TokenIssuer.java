@@ -89,7 +89,11 @@ public final class TokenIssuer {
                         view.cluster().map(Cluster::pools).orElse(List.of())));
     }
 
-    /** @throws RejectedException if a field is invalid; the message names it */
+    /**
+     * Converts a token request into the command that creates the token.
+     *
+     * @throws RejectedException if a field is invalid; the message names it
+     */
     private static CreateToken toCommand(TokenId id, CreateTokenRequest spec) {
         List<String> tags = Objects.requireNonNullElse(spec.tags(), List.of());
         if (tags.stream().anyMatch(Objects::isNull)) {

@@ -224,7 +224,9 @@ class EmbeddedFabricTest {
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
 
-    /** A tunnel cannot move while one of its nodes is offline, and that must not block the rotation. */
+    /**
+     * Verifies that tunnels to an offline node do not block a key rotation. Such a tunnel cannot switch to the new key.
+     */
     @Test
     void rotationIgnoresTunnelsToSilentNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
@@ -257,7 +259,10 @@ class EmbeddedFabricTest {
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
 
-    /** A malicious node that never reports convergence delays one phase, not every phase of every rotation. */
+    /**
+     * Verifies that a node that never confirms its new keys delays key rotation only once. A malicious node must not
+     * delay every phase of every rotation.
+     */
     @Test
     void rotationWaitsOnlyOnceForStraggler() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
@@ -391,7 +396,10 @@ class EmbeddedFabricTest {
                 .orThrow();
     }
 
-    /** Digesting a large state at every revision would let status requests keep a manager busy. */
+    /**
+     * Verifies that the hash of a large cluster state is computed only every thousand revisions. Otherwise status
+     * requests could keep a manager busy.
+     */
     @Test
     void largeStateIsDigestedEveryThousandRevisions() {
         try (ReplicatedFabric replicated = ReplicatedFabric.open(new InProcessLog(), InstantSource.system())) {

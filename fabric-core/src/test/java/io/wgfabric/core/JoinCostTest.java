@@ -56,8 +56,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the cost of a join in hardware-independent units: commands, decodes, signatures, bytes and allocated memory.
- * This catches performance regressions without timing anything.
+ * Checks how much work a manager does when a node joins the cluster. The units are hardware-independent: commands,
+ * decodes, signatures, bytes and allocated memory. This catches performance regressions without timing anything.
  */
 class JoinCostTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77:1::/48"));
@@ -273,7 +273,10 @@ class JoinCostTest {
                 fabric.netmaps().atLeast(current.stateVersion(), current, node).orElseThrow());
     }
 
-    /** Also prints the measurements for the table in docs/POLICY.md. */
+    /**
+     * Verifies that an access policy change re-signs only the netmaps of the affected nodes. Also prints the
+     * measurements for the table in docs/POLICY.md.
+     */
     @Test
     void policyChangeSignsOnlyAffectedNetmaps() {
         NodeId hub = join(List.of(PUBLIC_ADDRESS));

@@ -36,7 +36,7 @@ import org.jgroups.raft.StateMachine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated {@link ReplicatedLog} of a manager cluster, implemented with Raft and exposed through JGroups.
+ * A {@link ReplicatedLog} that the managers replicate with Raft and that is also usable through JGroups.
  *
  * <p>Start the first member with {@link Builder#bootstrap()}. Every other member starts as an empty learner: it
  * receives the log and snapshots from the leader, and {@link #addVoter} promotes it. On later starts a member recovers
@@ -65,8 +65,9 @@ public final class JGroupsLog implements ReplicatedLog {
     }
 
     /**
-     * Starts the log with the state machine passed to {@code new RaftHandle(channel(), stateMachine)}. Users of
-     * jgroups-raft call this instead of connecting the channel.
+     * Starts the Raft log, using the state machine that was registered through a jgroups-raft handle. Register it with
+     * {@code new RaftHandle(channel(), stateMachine)}. Users of jgroups-raft call this instead of connecting the
+     * channel.
      */
     public void start() {
         StateMachine stateMachine = Objects.requireNonNull(node.raft().stateMachine(), "the state machine is not set");
@@ -197,8 +198,9 @@ public final class JGroupsLog implements ReplicatedLog {
         }
 
         /**
-         * Sets the cluster epoch; the default is 1. Members in different epochs never connect, which fences off members
-         * that a recovery left behind. The data directory is tied to the cluster name and member ID, not to the epoch.
+         * Sets the cluster epoch, a number that each disaster recovery increments; the default is 1. Members in
+         * different epochs never connect, which fences off members that a recovery left behind. The data directory is
+         * tied to the cluster name and member ID, not to the epoch.
          */
         public Builder epoch(long value) {
             if (value < 1) {
@@ -209,7 +211,8 @@ public final class JGroupsLog implements ReplicatedLog {
         }
 
         /**
-         * Sets this member's ID, in the same format as the cluster name. The ID must be unique and must never change.
+         * Sets this member's ID: 1 to 64 letters, digits, dots, dashes or underscores. The ID must be unique and must
+         * never change.
          */
         public Builder self(String id) {
             self = checkName(id);
@@ -288,9 +291,9 @@ public final class JGroupsLog implements ReplicatedLog {
         }
 
         /**
-         * Restricts which member IDs may send to this member; by default all with a trusted certificate may. The filter
-         * is called for every message, so it must be fast, and its result may change: a denied member that is not a
-         * voter is disconnected within 100 ms, and its messages are dropped.
+         * Restricts which members may send messages to this one. By default, every member with a trusted certificate
+         * may. The filter is called for every message, so it must be fast, and its result may change: a denied member
+         * that is not a voter is disconnected within 100 ms, and its messages are dropped.
          */
         public Builder allowedMembers(Predicate<String> filter) {
             memberFilter = filter;

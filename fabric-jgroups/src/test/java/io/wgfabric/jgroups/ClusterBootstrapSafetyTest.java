@@ -34,7 +34,7 @@ class ClusterBootstrapSafetyTest {
         }
     }
 
-    /** Members that connected before the bootstrap must also learn the bootstrap ID. */
+    /** Verifies that members that connect before the cluster is bootstrapped still learn its random ID. */
     @Test
     void membersStartedBeforeBootstrapLearnBootstrapId(@TempDir Path directory) throws Exception {
         try (TestCluster cluster = new TestCluster(directory)) {

@@ -94,7 +94,7 @@ class ExactlyOnceForwardingTest {
         }
     }
 
-    /** Returns the outcome, or null after asserting that the request failed with an unknown outcome. */
+    /** Returns a request's result, or null if it failed; a failure must be of the "outcome unknown" kind. */
     private static @Nullable Outcome outcome(CompletableFuture<Outcome> future) throws Exception {
         try {
             return future.get(15, TimeUnit.SECONDS);

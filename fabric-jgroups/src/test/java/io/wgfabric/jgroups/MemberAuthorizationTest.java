@@ -48,7 +48,10 @@ class MemberAuthorizationTest {
         }
     }
 
-    /** The connection is closed before TLS, so it consumes neither a TLS handshake nor a pending-connection slot. */
+    /**
+     * Verifies that a connection from a disallowed IP address is closed before the TLS handshake. It does not count
+     * toward the limit on pending connections.
+     */
     @Test
     void rejectsDisallowedSourceAddressImmediately(@TempDir Path directory) throws Exception {
         try (TestCluster cluster = new TestCluster(directory)) {

@@ -48,7 +48,10 @@ class MutualTlsTest {
         }
     }
 
-    /** A member that has just started on a busy machine may accept connections without responding. */
+    /**
+     * Verifies that writes continue while a member accepts connections but does not respond. A member that has just
+     * started on a busy machine may do so.
+     */
     @Test
     void unresponsiveMemberDoesNotBlockWrites(@TempDir Path directory) throws Exception {
         TestCertificateAuthority ca = new TestCertificateAuthority("ours");
@@ -76,7 +79,10 @@ class MutualTlsTest {
         }
     }
 
-    /** The test keeps opening idle connections, so that they always exceed the limit on pending handshakes. */
+    /**
+     * Verifies that a restarted member can reconnect during a flood of idle connections. The test keeps opening them,
+     * so that they always exceed the limit on pending handshakes.
+     */
     @Test
     void idleConnectionFloodDoesNotBlockRestartedMember(@TempDir Path directory) throws Exception {
         TestCertificateAuthority ca = new TestCertificateAuthority("ours");

@@ -18,7 +18,10 @@ import java.util.function.UnaryOperator;
 final class TestCluster implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** JGroups learns addresses from its views, which can arrive long after the Raft log on a busy machine. */
+    /**
+     * The maximum wait for a JGroups membership view. JGroups learns addresses from its views, which can arrive long
+     * after the Raft log on a busy machine.
+     */
     static final Duration VIEW_TIMEOUT = Duration.ofMinutes(1);
 
     /** A running member of the test cluster. */

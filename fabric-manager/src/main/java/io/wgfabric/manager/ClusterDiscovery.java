@@ -60,7 +60,7 @@ final class ClusterDiscovery {
     private static final int READ_TIMEOUT_MILLIS = 5_000;
 
     /**
-     * A discovery request.
+     * A request from a manager without data that asks another member for a join token.
      *
      * @param api {@code HOST:PORT} of the requester
      * @param replaces the manager whose data directory the requester has lost, as named by an earlier response
@@ -69,7 +69,8 @@ final class ClusterDiscovery {
             String nonce, String name, String api, @Nullable NodeId replaces) {}
 
     /**
-     * A discovery response, in which exactly one component is set.
+     * The reply to a cluster discovery request: a member list, a join token or a manager to replace. Exactly one
+     * component is set.
      *
      * @param members the member list of a responder that has no cluster
      * @param token a join token for the responder's cluster
@@ -228,7 +229,7 @@ final class ClusterDiscovery {
         return Json.mapper().readValue(sealer.unseal(purpose, Bytes.of(sealed)), type);
     }
 
-    /** Trusts any server certificate, because the sealed response authenticates the server. */
+    /** Trusts any server certificate, because the response is authenticated with the members' shared secret. */
     private static final class TrustAnyServerManager implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {

@@ -147,7 +147,7 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     /**
-     * Returns the embedded fabric, which is closed together with this manager.
+     * Returns the in-process API of the cluster, which is closed together with this manager.
      *
      * @throws UnavailableException if the manager is starting or has stopped
      */
@@ -299,7 +299,7 @@ public final class EmbeddedManager implements AutoCloseable {
         }
     }
 
-    /** Frontend for the application's server, which is already listening and only needs the service and certificate. */
+    /** Connects the manager's REST API and certificate to the application's already running HTTP server. */
     private final class EmbeddedFrontend implements HttpFrontend {
         @Override
         public void check(ServerSettings unused) {
@@ -366,7 +366,10 @@ public final class EmbeddedManager implements AutoCloseable {
             return HostPort.parse(member.strip(), ServerSettings.DEFAULT_PORT);
         }
 
-        /** Sets which entry of the member list is this process. Defaults to the member with a local address. */
+        /**
+         * Sets this process's own address, which must be one of the configured members. Defaults to the member with a
+         * local address.
+         */
         public Builder self(String member) {
             self = parse(member);
             return this;
@@ -405,7 +408,10 @@ public final class EmbeddedManager implements AutoCloseable {
             return this;
         }
 
-        /** Sets the application's authorizer. Use the same one on all members, because each member consults its own. */
+        /**
+         * Sets the application's callback for authorizing requests. Use the same one on all members, because each
+         * member consults its own.
+         */
         public Builder authorizer(Authorizer applicationAuthorizer) {
             authorizer = applicationAuthorizer;
             return this;

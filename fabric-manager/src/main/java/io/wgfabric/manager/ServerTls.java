@@ -24,7 +24,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS configuration for the HTTP server in which a manager is mounted. The cluster issues and renews the certificate,
+ * The TLS configuration of the HTTP server that serves a manager's API. The cluster issues and renews the certificate,
  * and new handshakes pick it up, so the server is configured only once.
  *
  * <p>The server must use TLS 1.3 and must request, but not require, a client certificate: joined nodes present one,

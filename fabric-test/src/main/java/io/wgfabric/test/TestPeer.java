@@ -72,8 +72,8 @@ public final class TestPeer {
     }
 
     /**
-     * Returns this peer's current netmap, verified as an agent would. Empty if the peer has not joined or is pending,
-     * quarantined or removed.
+     * Returns this peer's current netmap, after verifying it in the same way as an agent. Empty if the peer has not
+     * joined or is pending, quarantined or removed.
      */
     public Optional<Netmap> netmap(EmbeddedFabric fabric) {
         FabricView view = fabric.fabric().view();

@@ -210,7 +210,10 @@ class EmbeddingApiTest {
                         fabric.fabric().submit(sameNameActor, newRequestId(), new Command.RemoveNode(nodeId, "no"))));
     }
 
-    /** Signing and verifying both read the clock, so the threads that read it are the ones doing the work. */
+    /**
+     * Verifies that a join signs and verifies nothing on the caller's thread. Both operations read the clock, so the
+     * threads that read it are the ones doing the work.
+     */
     @Test
     void joinDoesNoWorkOnCallerThread() {
         Set<Thread> workers = ConcurrentHashMap.newKeySet();

@@ -30,21 +30,21 @@ import org.jspecify.annotations.Nullable;
 abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         permits KernelWireGuardBackend, UserspaceWireGuardBackend {
     /**
-     * The largest request, in bytes, that one write is certain to deliver in full: a pipe holds 64 KiB, a Unix socket
-     * more. If this process is killed while writing a longer request, the reader may accept a truncated prefix as
-     * valid.
+     * The maximum size, in bytes, of a WireGuard configuration request. One write is certain to deliver that much: a
+     * pipe holds 64 KiB, a Unix socket more. If this process is killed while writing a longer request, the reader may
+     * accept a truncated prefix as valid.
      */
     static final int MAX_REQUEST_BYTES = 48 << 10;
 
     /**
-     * An upper bound on the encoded size of a change's keys, endpoint and keepalive, in either wire format. Each prefix
-     * adds {@link #PREFIX_BYTES}.
+     * An upper bound on the encoded size, in bytes, of the keys, endpoint and keepalive in one peer change. It holds
+     * for both wire formats. Each prefix adds {@link #PREFIX_BYTES}.
      */
     private static final int CHANGE_BYTES = 320;
 
     private static final int PREFIX_BYTES = 64;
 
-    /** The interval between checks of the policy routing rules while the monitor is unavailable. */
+    /** The interval between checks of the policy routing rules while {@code ip monitor} is unavailable. */
     private static final long ROUTING_POLL_NANOS = Duration.ofSeconds(5).toNanos();
 
     private final List<String> names;
@@ -58,7 +58,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     /** Whether the interfaces existed before this process, and so may have been created by an older agent. */
     private boolean interfacesPreexisted = true;
 
-    /** The last applied route configuration, with the monitor's generation from before it was applied. */
+    /** The last applied route configuration, with the {@link LinkMonitor} change count read before applying it. */
     private record AppliedRouting(RouteConfig config, long generation, long appliedNanos) {}
 
     /**

@@ -165,7 +165,10 @@ public final class KernelWireGuardBackend extends AbstractWireGuardBackend {
             appendPeerArgs(change.key(), "persistent-keepalive", Integer.toString(change.seconds()));
         }
 
-        /** Sets one PSK per command, on standard input. A configuration file would also replace the allowed IPs. */
+        /**
+         * Sets one peer's PSK with a separate {@code wg} command that reads the key from standard input. A
+         * configuration file would also replace the allowed IPs.
+         */
         @Override
         public void setPresharedKey(NetworkChange.SetPresharedKey change) {
             flush();

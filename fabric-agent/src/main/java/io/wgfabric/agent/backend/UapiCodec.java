@@ -41,7 +41,7 @@ final class UapiCodec implements NetworkChange.PeerVisitor {
     /** The maximum length of the errno line and the terminating empty line. */
     private static final int ERRNO_BYTES = 32;
 
-    /** The maximum request size in bytes, which exceeds the batch size of {@link AbstractWireGuardBackend}. */
+    /** The maximum size of a UAPI request in bytes. It exceeds the batch size of {@link AbstractWireGuardBackend}. */
     private static final int MAX_BYTES = 1 << 20;
 
     private final SecretBuffer request = new SecretBuffer(MAX_BYTES).append("set=1\n");

@@ -26,7 +26,10 @@ final class WgToolCodec {
     private static final String NONE = "(none)";
     private static final int PEER_COLUMNS = 8;
 
-    /** The maximum request size in bytes, which exceeds the batch size of {@link AbstractWireGuardBackend}. */
+    /**
+     * The maximum size, in bytes, of a configuration passed to {@code wg}. It exceeds the batch size of
+     * {@link AbstractWireGuardBackend}.
+     */
     private static final int MAX_BYTES = 1 << 20;
 
     /** The length of a Base64-encoded key. */

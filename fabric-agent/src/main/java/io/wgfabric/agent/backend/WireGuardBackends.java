@@ -26,9 +26,9 @@ public final class WireGuardBackends {
     private static final Path PROC_IF_INET6 = Path.of("/proc/net/if_inet6");
 
     /**
-     * The wireguard-go build that is preferred, if installed, on hosts with IPv6 or a secondary address. Newer versions
-     * are faster, but send to a wrong IPv6 address after sending to an IPv4 one, and reply from a different address
-     * than the request was sent to (docs/DATAPLANE.md).
+     * The executable name of the 2022 wireguard-go build, preferred on hosts with IPv6 or a secondary address. It is
+     * used only if installed. Newer versions are faster, but send to a wrong IPv6 address after sending to an IPv4 one,
+     * and reply from a different address than the request was sent to (docs/DATAPLANE.md).
      */
     public static final String WIREGUARD_GO_2022 = "wireguard-go-2022";
 
@@ -125,7 +125,7 @@ public final class WireGuardBackends {
         return Set.of(names.main(), names.spare());
     }
 
-    /** Returns the name of the interface on which a gateway node serves devices. */
+    /** Returns the name of the interface on which a gateway serves devices (WireGuard clients without an agent). */
     public static String deviceInterface(String interfaceName) {
         // Leave room for a spare interface name, although the device interface never has a spare.
         return interfaceName.substring(0, Math.min(interfaceName.length(), 13)) + "d";

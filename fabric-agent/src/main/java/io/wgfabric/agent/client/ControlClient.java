@@ -27,9 +27,9 @@ import tools.jackson.core.JacksonException;
  */
 public final class ControlClient {
     /**
-     * How long requests start with the long connect timeout after a connect has timed out. An abandoned TLS handshake
-     * still costs the manager CPU, so agents that reconnect together with short timeouts would keep it busy without
-     * progress.
+     * How long the client keeps using the longer connect timeout after a connection attempt has timed out. An abandoned
+     * TLS handshake still costs the manager CPU, so agents that reconnect together with short timeouts would keep it
+     * busy without progress.
      */
     private static final Duration SLOW_MODE_DURATION = Duration.ofSeconds(30);
 
@@ -39,7 +39,7 @@ public final class ControlClient {
     /** How long a call is retried while managers are temporarily unable to commit. Longer than an election takes. */
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(6);
 
-    /** The longer retry timeout, for requests that a user or program waits on and that would otherwise be lost. */
+    /** How long a call is retried if a user or program is waiting for it and it would otherwise be lost. */
     private static final Duration LONG_RETRY_TIMEOUT = Duration.ofMinutes(1);
 
     /** The response header that lists all managers for an operator, as comma-separated {@code HOST:PORT} values. */
@@ -64,10 +64,15 @@ public final class ControlClient {
     /** The manager that served the latest {@link #openStream}, or empty before the first call. */
     private volatile String streamManager = "";
 
-    /** The number of failed requests to a secondary manager. Each failure moves on to the next manager. */
+    /**
+     * The number of failed requests to managers other than the preferred one. Each failure moves on to the next
+     * manager.
+     */
     private final AtomicInteger secondaryFailures = new AtomicInteger();
 
     /**
+     * Creates a client that tries the given managers in order.
+     *
      * @param managers at least one {@code HOST:PORT}
      * @param bearer an operator credential, or null if the client presents a certificate or needs no credential
      */
@@ -126,7 +131,11 @@ public final class ControlClient {
         return managers.underlay();
     }
 
-    /** @param addresses the managers' overlay addresses, for a client that is on the overlay */
+    /**
+     * Sets the managers' overlay addresses, which are tried when no underlay address responds.
+     *
+     * @param addresses the managers' overlay addresses, for a client that is on the overlay
+     */
     public void setOverlayAddresses(List<String> addresses) {
         managers.setOverlay(addresses);
     }
@@ -306,7 +315,7 @@ public final class ControlClient {
         }
     }
 
-    /** A random ID for this process, which lets managers detect a cloned node. */
+    /** A random ID for this process, which lets managers detect two agents that use the same node identity. */
     private static final String PROCESS_ID = UUID.randomUUID().toString();
 
     @SuppressWarnings("ArrayRecordComponent")
@@ -399,7 +408,7 @@ public final class ControlClient {
         }
     }
 
-    /** Moves the manager that served the latest stream to the end of the list. */
+    /** Moves the manager that served the latest stream to the end of the failover order. */
     public void demoteStreamManager() {
         managers.demote(streamManager);
     }

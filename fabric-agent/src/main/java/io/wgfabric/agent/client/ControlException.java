@@ -175,7 +175,7 @@ public final class ControlException extends RuntimeException {
         return slug.equals(reason.slug());
     }
 
-    /** The slug for a request that was sent but got no response, and may therefore have been applied. */
+    /** The problem type for a request that was sent but got no response, and may therefore have been applied. */
     static final String NO_RESPONSE = "unanswered";
 
     /** Returns whether the request is known not to have been applied, because it was rejected or never sent. */

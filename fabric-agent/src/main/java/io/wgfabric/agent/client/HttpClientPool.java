@@ -18,7 +18,8 @@ public final class HttpClientPool {
     private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1500);
 
     /**
-     * The connect timeout after all managers have timed out. A busy manager handshakes slowly but is better than none.
+     * The longer connect timeout, used after connection attempts to all managers have timed out. A busy manager
+     * handshakes slowly but is better than none.
      */
     private static final Duration LONG_CONNECT_TIMEOUT = Duration.ofSeconds(8);
 
@@ -27,7 +28,11 @@ public final class HttpClientPool {
     private @Nullable HttpClient shortTimeoutClient;
     private @Nullable HttpClient longTimeoutClient;
 
-    /** @param tlsSupplier called on the first request, so that TLS initialization does not delay the tunnel */
+    /**
+     * Creates a pool that builds its HTTP clients on first use.
+     *
+     * @param tlsSupplier called on the first request, so that TLS initialization does not delay the tunnel
+     */
     public HttpClientPool(Supplier<SSLContext> tlsSupplier) {
         this.tlsSupplier = tlsSupplier;
     }

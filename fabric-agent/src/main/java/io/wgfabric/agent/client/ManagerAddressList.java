@@ -29,7 +29,11 @@ final class ManagerAddressList {
         }
     }
 
-    /** @param managers must not be empty */
+    /**
+     * Creates a list of the given underlay addresses.
+     *
+     * @param managers must not be empty
+     */
     ManagerAddressList(List<String> managers) {
         if (managers.isEmpty()) {
             throw new IllegalArgumentException("no manager addresses are configured");

@@ -35,14 +35,14 @@ public final class WatchClient implements AutoCloseable {
     public static final Duration MAX_BACKOFF = Duration.ofSeconds(3);
 
     /**
-     * The maximum backoff while this node is quarantined, when every request is rejected and a slower recovery is
-     * acceptable.
+     * The maximum reconnect delay while this node is quarantined. Every request is then rejected, and a slower recovery
+     * is acceptable.
      */
     static final Duration MAX_QUARANTINE_BACKOFF = Duration.ofSeconds(30);
 
     private static final Logger LOGGER = System.getLogger(WatchClient.class.getName());
 
-    /** Receives the events of the watch stream. Called on the watch thread. */
+    /** Receives the events of the netmap stream. Called on the watch thread. */
     public interface Listener {
         /**
          * Returns the query string that describes the node's current netmap, so that only newer changes are sent. May
@@ -75,7 +75,7 @@ public final class WatchClient implements AutoCloseable {
         boolean onRejected(String slug, String message, StateVersion asOf);
     }
 
-    /** A line of the watch stream other than a delta. */
+    /** A message on the netmap stream other than a netmap delta. */
     record WatchEvent(
             @Nullable String netmap,
             @Nullable List<String> deltas,
@@ -103,7 +103,7 @@ public final class WatchClient implements AutoCloseable {
     private final AtomicLong streamCount = new AtomicLong();
 
     /**
-     * Whether the reader is waiting for a stream to open, the only time at which it may be interrupted. Guarded by
+     * Whether the reader thread is waiting for a stream to open. It may be interrupted only then. Guarded by
      * {@code this}.
      */
     private boolean connecting;
@@ -131,7 +131,7 @@ public final class WatchClient implements AutoCloseable {
         return streamCount.get();
     }
 
-    /** Returns the number of the open stream, starting at 1, or 0 if none is open. */
+    /** Returns the sequence number of the open stream, starting at 1, or 0 if none is open. */
     public long currentStream() {
         return activeStream == null ? 0 : streamCount.get();
     }
@@ -190,7 +190,10 @@ public final class WatchClient implements AutoCloseable {
         return doubled.compareTo(maxBackoff) < 0 ? doubled : maxBackoff;
     }
 
-    /** Reads the stream. Returns true if it ended normally, or false if the listener rejected an update. */
+    /**
+     * Reads netmap updates from the stream and passes them to the listener. Returns true if it ended normally, or false
+     * if the listener rejected an update.
+     */
     private boolean read(InputStream stream) throws IOException {
         BufferedReader lines = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
         String text = lines.readLine();

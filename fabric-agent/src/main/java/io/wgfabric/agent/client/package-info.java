@@ -1,4 +1,4 @@
-/** The HTTP client for the managers' API and the netmap watch stream. */
+/** The HTTP clients for the managers' API and for the netmap update stream. */
 @NullMarked
 package io.wgfabric.agent.client;
 

@@ -31,7 +31,11 @@ public final class DnsConfigurator {
     private static final int DNS_PORT = 53;
     private static final long RETRY_NANOS = Duration.ofSeconds(15).toNanos();
 
-    /** @param interfaceIndex the interface index; a resolver drops its settings when the interface is recreated */
+    /**
+     * The settings with which the agent's DNS server is registered with the host's resolver.
+     *
+     * @param interfaceIndex the interface index; a resolver drops its settings when the interface is recreated
+     */
     private record ResolverRegistration(HostResolver resolver, int interfaceIndex, List<String> domains) {}
 
     private final String interfaceName;
@@ -48,14 +52,22 @@ public final class DnsConfigurator {
     private long lastAttemptNanos;
     private boolean enabled;
 
-    /** @param interfaceName null if the application manages the tunnel and DNS itself */
+    /**
+     * Creates a DNS configurator for the named overlay interface.
+     *
+     * @param interfaceName null if the application manages the tunnel and DNS itself
+     */
     public DnsConfigurator(@Nullable String interfaceName) {
         this.interfaceName = String.valueOf(interfaceName);
         managesHostDns = interfaceName != null && !HostsFile.isShared();
         hostsFile = new HostsFile(HostsFile.DEFAULT_PATH, this.interfaceName, !managesHostDns);
     }
 
-    /** @param enabled whether DNS is enabled on this host; a hub serves its spokes regardless */
+    /**
+     * Updates the hosts file, the DNS servers and the host's resolver to match the netmap.
+     *
+     * @param enabled whether DNS is enabled on this host; a hub serves its spokes regardless
+     */
     public void reconcile(Netmap netmap, Netmap.Member self, boolean enabled) throws IOException {
         this.enabled = enabled;
         hostsFile.update(enabled ? netmap : null);
@@ -84,7 +96,10 @@ public final class DnsConfigurator {
         }
     }
 
-    /** Updates the names from a netmap in which nothing else has changed since {@link #reconcile}. */
+    /**
+     * Updates the DNS names after a netmap change that affects no other DNS setting. Nothing else may have changed
+     * since {@link #reconcile}.
+     */
     public void updateNames(Netmap netmap) {
         hostsFile.update(enabled ? netmap : null);
         DnsServer.DnsConfig previous = config;

@@ -46,8 +46,8 @@ final class DnsResolver {
     private final Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT);
 
     /**
-     * The last hub response to each query, served stale while no hub responds (RFC 8767). The oldest entry is evicted
-     * first.
+     * A cache of the hubs' last response to each DNS query, used while no hub responds (RFC 8767). The oldest entry is
+     * evicted first.
      */
     private final Map<Record, Message> staleCache = new LinkedHashMap<>();
 

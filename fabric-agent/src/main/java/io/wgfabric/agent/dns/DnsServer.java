@@ -62,7 +62,11 @@ public final class DnsServer implements AutoCloseable {
     private final List<Thread> listeners;
     private @Nullable DnsResolver resolver;
 
-    /** @throws IOException if the port is in use or the address is not assigned to this host */
+    /**
+     * Starts a DNS server on the given endpoint, over UDP and TCP.
+     *
+     * @throws IOException if the port is in use or the address is not assigned to this host
+     */
     public DnsServer(Endpoint endpoint, Supplier<DnsConfig> config) throws IOException {
         bindAddress = endpoint.address();
         this.config = config;
@@ -145,7 +149,10 @@ public final class DnsServer implements AutoCloseable {
         return gateways != null && gateways.addresses().contains(bindAddress);
     }
 
-    /** Returns whether this server serves spokes or devices, and the client is in a pool and within its rate limit. */
+    /**
+     * Returns whether a query from another host is allowed. This server must serve spokes or devices, and the client
+     * must be in an overlay address pool and within its rate limit.
+     */
     private boolean allowRemoteClient(Netmap netmap, Address from) {
         // The limiter treats an IPv6 /64 as one source, so pass the last four bytes as an IPv4 address.
         byte[] bytes = from.bytes();

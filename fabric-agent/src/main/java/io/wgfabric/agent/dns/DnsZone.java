@@ -86,7 +86,7 @@ final class DnsZone {
         records.computeIfAbsent(record.getName(), name -> new ArrayList<>()).add(record);
     }
 
-    /** Returns whether a name is in the cluster domain or in the reverse zone of a pool. */
+    /** Returns whether a name is in the cluster domain or in the reverse zone of an overlay address pool. */
     boolean owns(Name name) {
         return apexes.stream().anyMatch(name::subdomain);
     }

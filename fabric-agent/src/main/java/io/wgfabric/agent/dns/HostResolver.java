@@ -20,7 +20,7 @@ public enum HostResolver {
      * 53, and forwards other queries.
      */
     RESOLVCONF,
-    /** An unsupported program manages {@code /etc/resolv.conf}, so the agent does not change it. */
+    /** No supported resolver: another program manages {@code /etc/resolv.conf}, so the agent does not change it. */
     NONE;
 
     private static final Path RESOLV_CONF = Path.of("/etc/resolv.conf");

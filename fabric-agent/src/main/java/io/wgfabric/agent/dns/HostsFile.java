@@ -33,7 +33,7 @@ final class HostsFile {
     private static final Path NAMESPACES = Path.of("/run/netns");
     private static final String INODE = "unix:ino";
 
-    /** Files larger than this are not modified. 100,000 nodes need about 10 MB. */
+    /** The maximum size, in bytes, of a hosts file that the agent will modify. 100,000 nodes need about 10 MB. */
     private static final long MAX_BYTES = 64 << 20;
 
     private final Path file;
@@ -50,7 +50,11 @@ final class HostsFile {
     /** The modification time and size of the file. */
     private record FileStamp(FileTime modified, long size) {}
 
-    /** @param shared whether the file is shared with another network namespace */
+    /**
+     * Creates an editor for one interface's block of names in the given hosts file.
+     *
+     * @param shared whether the file is shared with another network namespace
+     */
     HostsFile(Path file, String interfaceName, boolean shared) {
         this.file = file;
         this.shared = shared;
@@ -81,7 +85,11 @@ final class HostsFile {
         }
     }
 
-    /** @param netmap the source of the names, or null to remove all names */
+    /**
+     * Updates the node names in the hosts file to match the netmap.
+     *
+     * @param netmap the source of the names, or null to remove all names
+     */
     @SuppressWarnings("ReferenceEquality")
     void update(@Nullable Netmap netmap) {
         if (shared) {
@@ -121,8 +129,8 @@ final class HostsFile {
     }
 
     /**
-     * Writes the block in place, because a container's hosts file cannot be replaced. The text before the block is not
-     * rewritten.
+     * Writes the block of node names into the hosts file in place, because a container cannot replace that file. The
+     * text before the block is not rewritten.
      */
     private void write() throws IOException {
         if (Files.size(file) > MAX_BYTES) {
@@ -153,6 +161,8 @@ final class HostsFile {
     }
 
     /**
+     * Returns one hosts file line per address, reusing the cached lines of unchanged nodes.
+     *
      * @param cache cached lines by member, for the current domain; members that a delta did not touch are the same
      *     instances
      */

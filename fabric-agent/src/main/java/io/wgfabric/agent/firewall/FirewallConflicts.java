@@ -11,9 +11,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Finds host firewall chains that drop overlay traffic and to which {@link FirewallExceptions} cannot add an exception.
- * Such a chain has a drop policy and no rule for the overlay interfaces. Each result includes a command that fixes it.
- * Explicit drop rules are not detected.
+ * Finds host firewall chains that drop overlay traffic and that the agent cannot open automatically.
+ * {@link FirewallExceptions} handles the others. Such a chain has a drop policy and no rule for the overlay interfaces.
+ * Each result includes a command that fixes it. Explicit drop rules are not detected.
  */
 public final class FirewallConflicts {
     private static final Pattern TABLE = Pattern.compile("table (\\S+) (\\S+) \\{");

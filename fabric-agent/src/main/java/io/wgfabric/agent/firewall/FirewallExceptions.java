@@ -69,7 +69,10 @@ public final class FirewallExceptions {
         this.runner = runner;
     }
 
-    /** Makes the next {@link #apply} recheck immediately if exceptions are needed and the ruleset has changed. */
+    /**
+     * Makes the next {@link #apply} verify the firewall exceptions at once if the host's ruleset has changed. Does
+     * nothing if no exceptions are needed.
+     */
     public void checkForChanges(NftablesFirewall firewall) {
         if (previous != null && !previous.isEmpty()) {
             long changes = firewall.changeCount();
@@ -78,7 +81,7 @@ public final class FirewallExceptions {
         }
     }
 
-    /** Installs the exceptions, or removes them if there are no pools and nothing is forwarded. */
+    /** Installs the firewall exceptions, or removes them if there are no overlay address pools and no forwarding. */
     public void apply(List<Prefix> pools, boolean forwards) {
         Requirements requirements = new Requirements(List.copyOf(pools), forwards);
         long now = System.nanoTime();

@@ -47,7 +47,10 @@ public final class ForwardingConfigurator {
 
     /** Persists the address families for which the agent has enabled host-wide forwarding. */
     public interface StateStore {
-        /** Returns {@code ipv4}, {@code ipv6} or both; empty after a reboot. */
+        /**
+         * Returns the address families ({@code ipv4}, {@code ipv6}) for which the agent has enabled forwarding. The set
+         * is empty after a reboot.
+         */
         Set<String> enabledFamilies() throws IOException;
 
         void enabledFamilies(Set<String> families) throws IOException;

@@ -96,7 +96,8 @@ public final class NftablesFirewall {
     }
 
     /**
-     * Installs a table like {@link #apply}, but without a monitor process, for rules that may be missing for a minute.
+     * Installs an nftables table like {@link #apply}, but without monitoring it for removal. Use it for rules that may
+     * be missing for a minute.
      */
     String applyUnmonitored(String table, String rules) {
         if (!isInstalled()) {

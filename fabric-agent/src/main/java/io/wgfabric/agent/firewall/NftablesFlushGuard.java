@@ -13,9 +13,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds process-owned copies of nftables tables, which survive a ruleset flush by another program. A copy (flag
- * {@code owner}, Linux 5.12) keeps the rules active until the original table is restored. The copies disappear when
- * this process exits; the originals remain. Older kernels and nft versions get no copies. Not thread-safe.
+ * Keeps the agent's nftables rules active when another program flushes the ruleset. It holds process-owned copies of
+ * the tables, which survive a flush. A copy (flag {@code owner}, Linux 5.12) keeps the rules active until the original
+ * table is restored. The copies disappear when this process exits; the originals remain. Older kernels and nft versions
+ * get no copies. Not thread-safe.
  */
 final class NftablesFlushGuard {
     private static final Logger LOGGER = System.getLogger(NftablesFlushGuard.class.getName());
@@ -30,7 +31,7 @@ final class NftablesFlushGuard {
     }
 
     /**
-     * Creates or updates the owned copy of a table.
+     * Creates or updates a process-owned copy of an nftables table, which survives a ruleset flush.
      *
      * @param rules the table body
      */
@@ -74,7 +75,7 @@ final class NftablesFlushGuard {
         }
     }
 
-    /** Stops the nft process, which makes the kernel delete the copies. */
+    /** Stops the nft process, which makes the kernel delete the table copies that the process owns. */
     void stop() {
         copies.clear();
         if (nft != null) {

@@ -38,7 +38,10 @@ final class PacketFilterRenderer {
 
     private final Map<List<Prefix>, String> sets = new LinkedHashMap<>();
 
-    /** The names of the verdict map's target chains, by the sources that they accept. */
+    /**
+     * The name of the nftables chain that accepts each set of source prefixes. These chains are the targets of the
+     * verdict map.
+     */
     private final Map<Set<Prefix>, String> chainsBySources = new HashMap<>();
 
     private final StringBuilder definitions = new StringBuilder();

@@ -37,7 +37,11 @@ public final class MetricsFileWriter implements AutoCloseable {
         });
     }
 
-    /** @param content called on the writer's own thread */
+    /**
+     * Starts writing the metrics to the given file periodically.
+     *
+     * @param content called on the writer's own thread
+     */
     public static MetricsFileWriter start(Path file, Callable<String> content) {
         MetricsFileWriter writer = new MetricsFileWriter(file, content);
         var unused = writer.executor.scheduleWithFixedDelay(writer::write, 0, PERIOD_SECONDS, TimeUnit.SECONDS);

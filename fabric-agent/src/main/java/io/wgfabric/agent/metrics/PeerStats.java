@@ -31,7 +31,11 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Pair
         reports = List.copyOf(reports);
     }
 
-    /** @param paths the current path to each other node in the netmap */
+    /**
+     * Computes the peer statistics from the current state of the WireGuard interfaces.
+     *
+     * @param paths the current path to each other node in the netmap
+     */
     public static PeerStats of(Netmap netmap, Map<NodeId, PeerPath> paths, ActualNetwork actual, Instant now) {
         List<PairReport> reports = new ArrayList<>();
         for (Netmap.Member member : netmap.members()) {

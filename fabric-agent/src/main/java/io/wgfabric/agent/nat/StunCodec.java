@@ -46,7 +46,7 @@ public final class StunCodec {
     private static final Set<Integer> KNOWN_ATTRIBUTES =
             Set.of(0x0001, 0x0006, ERROR_CODE, UNKNOWN_ATTRIBUTES, 0x0014, 0x0015, 0x001d, 0x001e, XOR_MAPPED_ADDRESS);
 
-    /** Attribute types below this value are comprehension-required (RFC 8489 section 14). */
+    /** The lowest comprehension-optional STUN attribute type (RFC 8489 section 14). */
     private static final int FIRST_OPTIONAL_ATTRIBUTE = 0x8000;
 
     private static final int FINGERPRINT_MASK = 0x5354_554e;
@@ -59,7 +59,8 @@ public final class StunCodec {
     private static final int MAX_LISTED_ATTRIBUTES = 4;
 
     /**
-     * The SOFTWARE value. It makes a request at least as long as any response, which prevents amplification attacks.
+     * The value of the STUN SOFTWARE attribute. It makes a request at least as long as any response, which prevents
+     * amplification attacks.
      */
     private static final byte[] SOFTWARE_NAME = "wgfabric STUN client".getBytes(StandardCharsets.US_ASCII);
 

@@ -30,13 +30,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single evaluation of the paths to all or some peers, following the rules described in {@link PathSelector}. The
+ * One round of choosing a direct or relayed path to all or some peers, by the rules in {@link PathSelector}. The
  * non-private fields hold its results. Not thread-safe.
  */
 final class PathEvaluation {
     /**
-     * The base of the shorter direct path timeout in a small mesh, where few handshakes are queued.
-     * {@link #DIRECT_TIMEOUT_PER_NODE} is added per node.
+     * The base time that a direct path may lack a session before a small mesh falls back to a relay. It is shorter than
+     * in a large mesh, because few handshakes are queued. {@link #DIRECT_TIMEOUT_PER_NODE} is added per node.
      */
     private static final Duration BASE_DIRECT_TIMEOUT = Duration.ofSeconds(5);
 
@@ -87,7 +87,11 @@ final class PathEvaluation {
 
     @Nullable Instant switchAt;
 
-    /** @param previousStates the per-peer state from earlier evaluations */
+    /**
+     * Creates an evaluation of the paths to the peers in {@code subset}.
+     *
+     * @param previousStates the per-peer state from earlier evaluations
+     */
     PathEvaluation(
             Map<NodeId, PeerPathState> previousStates,
             Netmap netmap,
@@ -173,8 +177,8 @@ final class PathEvaluation {
     }
 
     /**
-     * Returns whether packets to the peer go to the given next hop, either by the peer's address or by a pool routed to
-     * a spoke's hub.
+     * Returns whether WireGuard's allowed IPs currently route a peer's packets to the given next hop. The match may be
+     * the peer's address or a pool routed to a spoke's hub.
      */
     private boolean routesVia(Member nextHop, Member peer) {
         ActualPeer entry = actual.main().peers().get(nextHop.keys().main());
@@ -215,8 +219,8 @@ final class PathEvaluation {
     }
 
     /**
-     * Selects the path when one end is reachable: direct, unless there is no session. Two former spokes poll quickly at
-     * first, so that both leave their hub at the same time.
+     * Selects the path to a peer when no hole punching is needed: direct, unless there is no session. Two former spokes
+     * poll quickly at first, so that both leave their hub at the same time.
      */
     private PeerPath selectReachablePath(Member peer, PeerPathState state, SessionState session) {
         if (state.attemptStart.equals(Instant.MIN)) {
@@ -265,7 +269,7 @@ final class PathEvaluation {
         switchAt = handshake.plus(SWITCH_DELAY).plus(SWITCH_GRACE);
     }
 
-    /** Returns the best candidate at first, then cycles through all candidates while none responds. */
+    /** Returns the peer endpoint to try: the best one at first, then each in turn while none responds. */
     private @Nullable EndpointCandidate candidate(Member peer, PeerPathState state) {
         List<EndpointCandidate> candidates = EndpointCandidate.of(self, peer, this::isOverlayAddress);
         if (candidates.isEmpty()) {
@@ -361,7 +365,7 @@ final class PathEvaluation {
                 : new PeerPath.Direct(null, false, 0);
     }
 
-    /** Returns the time since the pair's last retry window started. */
+    /** Returns the time since the last scheduled hole punching attempt with the peer started. */
     private Duration sinceRetryWindow(Member peer, PeerPathState state) {
         boolean independent = hasEndpointIndependentMapping(self) && hasEndpointIndependentMapping(peer);
         boolean recentlyLost = state.lostAt != null && now.isBefore(state.lostAt.plus(FAST_RETRY_PERIOD));
@@ -377,7 +381,7 @@ final class PathEvaluation {
         return reflexive == null || reflexive.independent();
     }
 
-    /** Returns whether a peer is on its final path: direct with a session, or through the hub between two spokes. */
+    /** Returns whether a peer has a live direct session, or both nodes are spokes that communicate through a hub. */
     boolean isConnected(Member peer, @Nullable PeerPath path) {
         SessionState session = sessions.get(peer.id());
         return (isSpoke && !peer.isHub()) || (path instanceof PeerPath.Direct && session != null && session.live());

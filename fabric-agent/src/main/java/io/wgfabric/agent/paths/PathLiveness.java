@@ -4,9 +4,10 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Detects a dead path to one peer from its traffic. It relies on WireGuard's byte counters, which are cheap to read,
- * and uses pings only to confirm a suspected failure. An active path is monitored closely. On an idle path either end
- * pings occasionally, which also proves liveness to the other. Not thread-safe; the caller supplies the time.
+ * Detects from traffic counters and lost pings that the path to one peer has failed. It relies on WireGuard's byte
+ * counters, which are cheap to read, and uses pings only to confirm a suspected failure. An active path is monitored
+ * closely. On an idle path either end pings occasionally, which also proves liveness to the other. Not thread-safe; the
+ * caller supplies the time.
  */
 final class PathLiveness {
     /**
@@ -17,7 +18,10 @@ final class PathLiveness {
 
     static final int MAX_LOST_PINGS = 3;
 
-    /** The shorter timeout for a recently active path, which needs only {@link #ACTIVE_MAX_LOST_PINGS} lost pings. */
+    /**
+     * How long a recently active path must be silent to be declared dead. It is shorter than {@link #DEAD_TIMEOUT} and
+     * needs only {@link #ACTIVE_MAX_LOST_PINGS} lost pings.
+     */
     static final Duration ACTIVE_DEAD_TIMEOUT = Duration.ofMillis(700);
 
     static final int ACTIVE_MAX_LOST_PINGS = 2;
@@ -25,13 +29,19 @@ final class PathLiveness {
     /** The maximum interval between counter reads while the path is active. */
     static final Duration ACTIVE_POLL_INTERVAL = Duration.ofMillis(500);
 
-    /** The rate above which a path is active. It exceeds that of handshakes, keepalives and pings from both ends. */
+    /**
+     * The traffic rate, in bytes per second, above which a path counts as active. It exceeds that of handshakes,
+     * keepalives and pings from both ends.
+     */
     private static final long ACTIVE_BYTES_PER_SECOND = 1_200;
 
-    /** How long a path stays active after it last exceeded that rate. */
+    /** How long a path counts as active after its traffic last exceeded {@link #ACTIVE_BYTES_PER_SECOND}. */
     private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(10);
 
-    /** The silence after which a peer is pinged if it was sent more than a keepalive and a handshake. */
+    /**
+     * How long to wait for return traffic after sending data to a peer before pinging it. Data means more bytes than a
+     * keepalive and a handshake.
+     */
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(2);
 
     /** The size of a handshake initiation message (WireGuard paper, section 5.4.2). */
@@ -40,8 +50,8 @@ final class PathLiveness {
     private static final long CONTROL_TRAFFIC_BYTES = 32 + INITIATION_BYTES;
 
     /**
-     * The silence after which an idle peer is pinged. A large mesh uses {@link #IDLE_PROBE_INTERVAL_PER_NODE} per node
-     * instead, which limits pings to two per second.
+     * How long an idle peer must be silent before it is pinged. A large mesh uses {@link #IDLE_PROBE_INTERVAL_PER_NODE}
+     * per node instead, which limits pings to two per second.
      */
     private static final Duration MIN_IDLE_PROBE_INTERVAL = Duration.ofSeconds(5);
 
@@ -51,7 +61,10 @@ final class PathLiveness {
     private long sent;
     private Instant lastReceive;
 
-    /** The sent byte count and, below, the lost ping count when traffic was last received. */
+    /**
+     * The number of bytes sent to the peer when traffic from it last arrived. The next field is the lost ping count at
+     * that time.
+     */
     private long sentAtLastReceive;
 
     private int lostAtLastReceive;

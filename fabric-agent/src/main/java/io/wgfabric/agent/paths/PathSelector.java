@@ -33,22 +33,23 @@ public final class PathSelector {
     static final Duration DIRECT_TIMEOUT = Duration.ofSeconds(15);
 
     /**
-     * How long each candidate is tried: WireGuard's REKEY_TIMEOUT plus a margin for an end that starts late. This
-     * allows one retry if the first handshakes collide.
+     * How long each candidate endpoint is tried: WireGuard's REKEY_TIMEOUT plus a margin for a late peer. This allows
+     * one retry if the first handshakes collide.
      */
     static final Duration CANDIDATE_TIMEOUT = Duration.ofSeconds(8);
 
-    /** The initiator's head start during hole punching. */
+    /** How much earlier than its peer the initiating node starts handshaking during hole punching. */
     static final Duration HEAD_START = Duration.ofMillis(300);
 
-    /** The time after a handshake at which both ends independently decide to switch to the new session. */
+    /** The time after a handshake at which both peers independently decide to move traffic to the direct path. */
     static final Duration SWITCH_DELAY = Duration.ofMillis(250);
 
-    /** The time between that decision and the switch, which lets the slower end catch up. */
+    /** The delay between deciding to use a direct path and switching to it, which lets the slower peer catch up. */
     static final Duration SWITCH_GRACE = Duration.ofMillis(150);
 
     /**
-     * The time that WireGuard gets to send the {@linkplain PathSignaler leave signal} before the peer entry is removed.
+     * How long to wait before removing a peer entry, so that WireGuard can send the peer a final notification. See the
+     * {@linkplain PathSignaler leave signal}.
      */
     private static final Duration SIGNAL_FLUSH_DELAY = Duration.ofMillis(50);
 
@@ -195,7 +196,7 @@ public final class PathSelector {
         return unconnected;
     }
 
-    /** Returns the silence after which an idle peer is pinged in a mesh of the given size. */
+    /** Returns how long an idle peer must be silent before it is pinged, in a mesh of the given size. */
     public static Duration idleProbeInterval(int nodeCount) {
         return PathLiveness.idleProbeInterval(nodeCount);
     }
@@ -245,8 +246,8 @@ public final class PathSelector {
     }
 
     /**
-     * Returns how long to wait before applying the last selection, so that both ends switch together. WireGuard accepts
-     * a node's packets on only one path, so packets are lost while only one end has switched.
+     * Returns how long to wait before applying the selected paths, so that both peers switch at the same time.
+     * WireGuard accepts a node's packets on only one path, so packets are lost while only one end has switched.
      */
     public Duration untilSwitch(Instant now) {
         Duration remaining = switchAt == null ? Duration.ZERO : Duration.between(now, switchAt);
@@ -262,7 +263,8 @@ public final class PathSelector {
     }
 
     /**
-     * Returns whether the first node initiates the pair's handshakes. Exactly one of the two does.
+     * Returns whether the first node initiates the WireGuard handshakes between the two nodes. Exactly one of the two
+     * does.
      *
      * <p>A node behind a NAT initiates, because it cannot be reached. During a key rotation the non-rotating node
      * initiates, because the rotating node prepares its interface before it publishes the key. Otherwise the newer node

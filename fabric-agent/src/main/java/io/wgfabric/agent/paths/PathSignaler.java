@@ -15,10 +15,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exchanges one-byte path signals with peers through the tunnel. A <em>leave</em> signal means that the sender is
- * abandoning an unresponsive direct path. A path can fail in one direction only, and the end that still receives
- * traffic would otherwise notice seconds later. An <em>announce</em> signal needs no receiver, because WireGuard learns
- * the sender's new endpoint from any packet.
+ * Notifies peers through the tunnel when this node abandons a direct path or changes its endpoint. It also receives
+ * their notifications. Each signal is one byte. A <em>leave</em> signal means that the sender is abandoning an
+ * unresponsive direct path. A path can fail in one direction only, and the end that still receives traffic would
+ * otherwise notice seconds later. An <em>announce</em> signal needs no receiver, because WireGuard learns the sender's
+ * new endpoint from any packet.
  *
  * <p>WireGuard authenticates the sender, and a signal affects only the sender's own path. A lost or blocked signal
  * causes only a short delay. Non-blocking; not thread-safe.

@@ -22,7 +22,10 @@ final class PeerPathState {
 
     boolean direct;
 
-    /** Sessions with a handshake at or before this time are ignored, because their path was dead. */
+    /**
+     * The cutoff time for handshakes made over a path that has since failed. Sessions with a handshake at or before
+     * this time are ignored.
+     */
     Instant deadHandshake = Instant.MIN;
 
     List<NodeEndpoints> endpoints = List.of();

@@ -27,22 +27,26 @@ public final class PingProber implements AutoCloseable {
     /** The reply timeout. */
     static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** The shorter timeout for the first two pings to a suspect node. It doubles with each further ping. */
+    /**
+     * The timeout for the first two pings to a node that has gone unexpectedly silent (a suspect node). It doubles with
+     * each further ping.
+     */
     static final Duration MIN_SUSPECT_TIMEOUT = Duration.ofMillis(400);
 
     /**
-     * The cap on that timeout on high-latency links. A longer round trip indicates transient load rather than distance.
+     * The maximum timeout for the first pings to an unexpectedly silent node on a high-latency link. A longer round
+     * trip indicates transient load rather than distance.
      */
     private static final Duration MAX_INITIAL_TIMEOUT = Duration.ofMillis(800);
 
     /**
-     * The pings sent to a suspect node so far.
+     * The pings sent so far to a node that has gone unexpectedly silent.
      *
      * @param nanos when the last ping was sent
      */
     private record SuspectProbe(long nanos, int attempts) {}
 
-    /** The number of threads, and thus of nodes that can time out concurrently without delaying the others. */
+    /** The number of ping threads, which limits how many pings can time out without delaying the others. */
     private static final int THREADS = 8;
 
     /** The maximum number of queued pings. With more nodes than this, each is pinged less often. */
@@ -97,7 +101,7 @@ public final class PingProber implements AutoCloseable {
     }
 
     /**
-     * Returns the ping timeout for a suspect node, scaled up for high-latency links.
+     * Returns the ping timeout for an unexpectedly silent node, scaled up for high-latency links.
      *
      * @param attempts the number of pings since the node became suspect
      * @param lastRoundTrip the last round-trip time, or null if unknown

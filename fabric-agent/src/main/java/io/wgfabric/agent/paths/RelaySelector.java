@@ -37,8 +37,8 @@ final class RelaySelector {
     }
 
     /**
-     * Returns the first live relay in the pair's hash order, or the first relay if none is alive. Empty if there are no
-     * relays.
+     * Returns the relay between two nodes, chosen by rendezvous hashing and preferring live relays. Empty if there are
+     * no relays.
      */
     Optional<NodeId> relayFor(NodeId a, NodeId b, Predicate<NodeId> isAlive) {
         String pair = a.compareTo(b) < 0 ? a.text() + b.text() : b.text() + a.text();

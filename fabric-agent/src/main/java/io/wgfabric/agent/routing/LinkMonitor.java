@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  * have to poll them. Not thread-safe.
  */
 public final class LinkMonitor {
-    /** The value of {@link #generation} while the monitor may be missing changes. */
+    /** The value that {@link #generation} returns instead of a change count while changes may go undetected. */
     public static final long UNAVAILABLE = -1;
 
     /** Matches events for a routing rule or an unreachable route, neither of which names an interface. */
@@ -44,7 +44,8 @@ public final class LinkMonitor {
     }
 
     /**
-     * Returns a counter that increases within milliseconds of each change. Starts the monitor if it is not running.
+     * Returns a counter that increases within milliseconds of each network configuration change. Starts the monitor if
+     * it is not running.
      *
      * @return {@link #UNAVAILABLE} if changes may have been missed
      */

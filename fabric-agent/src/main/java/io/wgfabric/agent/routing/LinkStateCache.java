@@ -11,10 +11,13 @@ import org.jspecify.annotations.Nullable;
  * dominate its CPU use. Not thread-safe.
  */
 public final class LinkStateCache {
-    /** The maximum age of a cached result, in case the monitor misses a change. */
+    /** The maximum age of the cached interface state, in case {@link LinkMonitor} misses a change. */
     public static final long MAX_AGE_NANOS = Duration.ofMinutes(5).toNanos();
 
-    /** The read that starts the monitor. CLI commands that read only once or twice do not need one. */
+    /**
+     * The number of reads after which the cache starts its {@link LinkMonitor}. CLI commands that read only once or
+     * twice do not need one.
+     */
     private static final int READS_BEFORE_MONITORING = 3;
 
     private final Iproute2Client iproute;
@@ -23,7 +26,7 @@ public final class LinkStateCache {
     private @Nullable CacheEntry cached;
     private int reads;
 
-    /** A cached result, with the monitor's generation from before the read. */
+    /** The cached interface state, with the {@link LinkMonitor} change count from before the state was read. */
     private record CacheEntry(Map<String, Iproute2Client.LinkSnapshot> snapshots, long generation, long readNanos) {}
 
     public LinkStateCache(Iproute2Client iproute, LinkMonitor monitor, List<String> names) {

@@ -60,7 +60,10 @@ public final class PolicyRoutingRules {
     /** The routing table for default routes through an exit node. */
     static final int EXIT_TABLE = 5182;
 
-    /** The priority of the first overlay rule, ahead of strongSwan's 220 and Tailscale's 5210. */
+    /**
+     * The priority of the rule that lets WireGuard's own packets bypass the overlay. It is the first overlay rule,
+     * ahead of strongSwan's 220 and Tailscale's 5210.
+     */
     private static final int PREF_WIREGUARD_BYPASS = 181;
 
     private static final int PREF_OVERLAY_SOURCE = 182;
@@ -151,8 +154,8 @@ public final class PolicyRoutingRules {
         }
 
         /**
-         * Returns the changes that move foreign rules, which the kernel inserted ahead of the agent's, to the
-         * priorities that they would otherwise have.
+         * Returns the {@code ip} commands that move other programs' rules behind the agent's rules. The kernel inserted
+         * them ahead of the agent's, and they get the priorities that they would otherwise have.
          */
         private List<String> foreignRuleMoves() {
             int newPriority = foreignRules.stream()
@@ -241,7 +244,7 @@ public final class PolicyRoutingRules {
                 (String.join("\n", lines) + "\n").getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** Returns the rule or route that a change refers to, without the add or delete verb. */
+    /** Returns the rule or route that an {@code ip} command changes, without the add or delete verb. */
     private static String changeKey(String change) {
         return change.replaceFirst("^(rule|route) \\S+ ", "").replace(" protocol kernel", "");
     }
@@ -305,8 +308,9 @@ public final class PolicyRoutingRules {
     }
 
     /**
-     * Returns the desired rules in insertion order: goto targets first, overlay lookups last. The manager bypass is not
-     * limited to TCP, because the agent uses a UDP socket to find its source address toward a manager.
+     * Returns the desired routing rules in the order in which they must be added. Goto targets come first and overlay
+     * lookups last. The manager bypass is not limited to TCP, because the agent uses a UDP socket to find its source
+     * address toward a manager.
      */
     private static Set<Rule> desiredRules(RouteConfig config, boolean v4, List<String> interfaces) {
         List<Prefix> overlayPrefixes = Stream.concat(config.pools(v4).stream(), config.remoteSubnets(v4).stream())
@@ -358,9 +362,9 @@ public final class PolicyRoutingRules {
     }
 
     /**
-     * Adds the rules that prefer the host's own routes. Within a pool, only directly attached subnets qualify, because
-     * other routes may have been pushed by another VPN. For a subnet route, any main table route that is at least as
-     * specific qualifies.
+     * Adds the rules that give the host's own routes precedence over overlay routes. Within a pool, only directly
+     * attached subnets qualify, because other routes may have been pushed by another VPN. For a subnet route, any main
+     * table route that is at least as specific qualifies.
      */
     private static void addLocalRouteRules(RouteConfig config, boolean v4, Set<Rule> rules) {
         config.attachedSubnetsInPools(v4)

@@ -12,12 +12,16 @@ public final class LogBackoff {
     private long sinceNanos;
     private Duration delay = INITIAL_DELAY;
 
-    /** @param nowNanos the start of the wait, from a monotonic clock */
+    /**
+     * Creates a backoff whose first delay starts at the given time.
+     *
+     * @param nowNanos the start of the wait, from a monotonic clock
+     */
     public LogBackoff(long nowNanos) {
         sinceNanos = nowNanos;
     }
 
-    /** Returns whether the message is due and, if so, starts the next delay. */
+    /** Returns whether the message should be logged again and, if so, starts the next, longer delay. */
     public boolean isDue(long nowNanos) {
         if (nowNanos - sinceNanos < delay.toNanos()) {
             return false;

@@ -19,8 +19,8 @@ public final class MonitorProcess {
     private static final Logger LOGGER = System.getLogger(MonitorProcess.class.getName());
 
     /**
-     * Shell code that kills the monitor when standard input closes, which happens when this process exits. An idle
-     * monitor would otherwise run forever.
+     * Shell code that kills the monitoring command when its standard input closes. That happens when this process
+     * exits. An idle monitor would otherwise run forever.
      */
     private static final String KILL_ON_STDIN_EOF = " & monitor=$!; read -r _; kill \"$monitor\"";
 

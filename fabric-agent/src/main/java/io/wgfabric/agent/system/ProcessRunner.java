@@ -27,7 +27,10 @@ public final class ProcessRunner {
     /** The maximum output size of a subprocess, enough for a dump of about 50,000 peers. */
     private static final int MAX_OUTPUT_BYTES = 16 << 20;
 
-    /** The soft memory limit for Go programs. Near it, the runtime collects more often and returns memory to the OS. */
+    /**
+     * The soft memory limit ({@code GOMEMLIMIT}) for subprocesses written in Go, such as wireguard-go. Near it, the
+     * runtime collects more often and returns memory to the OS.
+     */
     private static final String GO_MEMORY_LIMIT = "96MiB";
 
     private static final int MAX_ERROR_BYTES = 64 << 10;

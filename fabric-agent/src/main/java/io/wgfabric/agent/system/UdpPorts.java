@@ -9,7 +9,7 @@ public final class UdpPorts {
     private UdpPorts() {}
 
     /**
-     * Checks that both WireGuard ports are available.
+     * Checks that the UDP ports of the main and spare WireGuard interfaces are available.
      *
      * @throws NetworkConfigException if one is in use; the message names the option that changes it
      */

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EndpointDiscovery {
     /**
-     * The number of observations to compare, which is enough to detect endpoint-dependent NAT mapping (RFC 5780 section
-     * 4.3).
+     * The maximum number of managers whose observations of this node's public endpoint are compared. Two are enough to
+     * detect endpoint-dependent NAT mapping (RFC 5780 section 4.3).
      */
     private static final int MAX_OBSERVATIONS = 2;
 
@@ -36,7 +36,7 @@ public final class EndpointDiscovery {
         observations.put(manager, endpoint);
     }
 
-    /** Drops the observations of managers that are not in the list. */
+    /** Discards the endpoints observed by managers that are not in the given list. */
     public void retain(List<String> managers) {
         observations.keySet().retainAll(managers);
     }
@@ -45,7 +45,7 @@ public final class EndpointDiscovery {
         return !observations.isEmpty();
     }
 
-    /** Returns a manager to query for a second observation, or empty if none is needed. */
+    /** Returns another manager to ask for this node's public endpoint, or empty if none is needed. */
     public Optional<String> nextManagerToQuery(List<String> managers, List<Address> localAddresses) {
         boolean behindNat =
                 observations.values().stream().anyMatch(observed -> !localAddresses.contains(observed.address()));

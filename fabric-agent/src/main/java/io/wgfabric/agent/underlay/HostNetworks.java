@@ -76,7 +76,7 @@ public final class HostNetworks {
         return List.copyOf(overlaps);
     }
 
-    /** Returns the first candidate that overlaps with no attached subnet, or the last candidate if all overlap. */
+    /** Returns the first candidate prefix that overlaps none of this host's subnets, or else the last one. */
     public static Prefix firstFree(List<Prefix> candidates) {
         return firstFree(candidates, attached());
     }
@@ -105,7 +105,7 @@ public final class HostNetworks {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Returns a log message for each overlap that has appeared or disappeared. */
+    /** Returns a log message for each new or resolved overlap between an address pool and a local subnet. */
     static List<String> describeChanges(List<PoolOverlap> before, List<PoolOverlap> after) {
         List<String> lines = new ArrayList<>();
         for (PoolOverlap overlap : after) {

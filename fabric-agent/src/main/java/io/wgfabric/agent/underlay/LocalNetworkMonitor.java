@@ -25,7 +25,7 @@ public final class LocalNetworkMonitor {
     private static final Path IPV4_SYSCTL = Path.of("/proc/sys/net/ipv4/conf");
     private static final Path IPV6_SYSCTL = Path.of("/proc/sys/net/ipv6/conf");
 
-    /** The number of nodes whose routes are looked up in each leak check. */
+    /** The number of nodes whose routes are looked up in each check for traffic that bypasses the overlay. */
     private static final int LEAK_CHECK_BATCH = 4;
 
     private final @Nullable String interfaceName;
@@ -36,7 +36,11 @@ public final class LocalNetworkMonitor {
     private int cursor;
     private List<HostNetworks.PoolOverlap> overlaps = List.of();
 
-    /** @param interfaceName the overlay interface, or null if the node has none, which disables monitoring */
+    /**
+     * Creates a monitor of this host's subnets.
+     *
+     * @param interfaceName the overlay interface, or null if the node has none, which disables monitoring
+     */
     public LocalNetworkMonitor(@Nullable String interfaceName) {
         this.interfaceName = interfaceName;
     }
@@ -59,7 +63,10 @@ public final class LocalNetworkMonitor {
         lastLeak = leak;
     }
 
-    /** Rereads the attached subnets and logs each new overlap with the pools, since either can change at any time. */
+    /**
+     * Rereads this host's subnets and logs each new overlap with the overlay address pools. Either can change at any
+     * time.
+     */
     public void refresh(List<Prefix> pools) {
         if (interfaceName == null) {
             return;
@@ -76,7 +83,7 @@ public final class LocalNetworkMonitor {
     }
 
     /**
-     * Returns whether the overlay interface exists on this host, which it does not with an application-provided tunnel.
+     * Returns whether the overlay interface exists on this host. It does not if the application provides the tunnel.
      */
     public boolean hasHostInterface() {
         return interfaceName != null && Files.exists(IPV4_SYSCTL.resolve(interfaceName));

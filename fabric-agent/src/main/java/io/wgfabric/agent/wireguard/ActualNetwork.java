@@ -5,13 +5,13 @@ import java.util.Set;
 
 /** The observed state of this node's WireGuard interfaces: the main one and, during a key rotation, the spare. */
 public record ActualNetwork(ActualInterface main, ActualInterface spare) {
-    /** The index of the main interface slot, which always exists and carries all traffic outside key rotations. */
+    /** The index of the main WireGuard interface, which carries all traffic outside key rotations. It always exists. */
     public static final int MAIN = 0;
 
-    /** The index of the spare interface slot, which exists during a key rotation. */
+    /** The index of the spare WireGuard interface, which exists only during a key rotation. */
     public static final int SPARE = 1;
 
-    /** Returns the interface in slot {@link #MAIN} or {@link #SPARE}. */
+    /** Returns the state of the WireGuard interface with index {@link #MAIN} or {@link #SPARE}. */
     public ActualInterface slot(int slot) {
         return slot == MAIN ? main : spare;
     }

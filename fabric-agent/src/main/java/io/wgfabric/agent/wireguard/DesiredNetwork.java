@@ -27,7 +27,7 @@ public record DesiredNetwork(
         InterfaceKey main,
         @Nullable InterfaceKey spare,
         List<DesiredPeer> peers) {
-    /** The Ethernet MTU of 1500 bytes minus the 80-byte overhead of WireGuard over IPv6. */
+    /** The default interface MTU: Ethernet's 1500 bytes minus the 80-byte overhead of WireGuard over IPv6. */
     public static final int DEFAULT_MTU = 1420;
 
     private static final int MIN_MTU = 1280;

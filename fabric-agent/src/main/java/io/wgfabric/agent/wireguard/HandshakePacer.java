@@ -31,7 +31,10 @@ public final class HandshakePacer {
     /** The time after which a handshake without a response no longer counts toward the concurrency limit. */
     static final Duration PENDING_TIMEOUT = Duration.ofSeconds(1);
 
-    /** The time that each attempt waits for a response: three round trips on a slow path. */
+    /**
+     * The time that each handshake attempt waits for a response before it is retried. It allows for three round trips
+     * on a slow path.
+     */
     private static final List<Duration> RETRY_DELAYS =
             List.of(Duration.ofMillis(400), Duration.ofMillis(900), Duration.ofMillis(1800));
 
@@ -49,7 +52,7 @@ public final class HandshakePacer {
         this.selfId = selfId;
     }
 
-    /** Returns the desired network with keepalives disabled for peers that are still queued. */
+    /** Returns the desired network with keepalives disabled for peers whose first handshake must still wait. */
     public DesiredNetwork pace(DesiredNetwork desired, ActualNetwork actual, Instant now) {
         Map<PeerSlot, Instant> nextStartTimes = new HashMap<>();
         List<DesiredPeer> candidates = new ArrayList<>();
@@ -84,8 +87,8 @@ public final class HandshakePacer {
     }
 
     /**
-     * Returns whether a peer's initial handshake is paced. Paths that are only being probed and carry no traffic are
-     * left to WireGuard, because both ends probe them on their own schedule.
+     * Returns whether a peer's initial handshake is subject to the concurrency limit. Paths that are only being probed
+     * and carry no traffic are left to WireGuard, because both ends probe them on their own schedule.
      */
     private static boolean isPaced(DesiredPeer peer) {
         return peer.initiator()

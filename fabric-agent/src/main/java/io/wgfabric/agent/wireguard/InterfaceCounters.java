@@ -16,10 +16,16 @@ import java.util.StringTokenizer;
  * @param bytes the total bytes in both directions
  */
 public record InterfaceCounters(long received, long sent, long bytes) {
-    /** The counters file for this process's network namespace; {@code /sys} may show a different namespace. */
+    /**
+     * The file that lists the interface counters of this process's network namespace. {@code /sys} may show a different
+     * namespace.
+     */
     private static final String PROC_NET_DEV = "/proc/self/net/dev";
 
-    /** The number of columns per direction, of which the first two are bytes and packets (proc_pid_net(5)). */
+    /**
+     * The number of counter columns for each direction (receive, transmit) in {@code /proc/net/dev}. The first two are
+     * bytes and packets (proc_pid_net(5)).
+     */
     private static final int COLUMNS = 8;
 
     /** Returns the counters of an interface, or empty if it does not exist or they cannot be read. */

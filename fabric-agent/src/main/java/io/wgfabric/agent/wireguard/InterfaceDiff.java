@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  * the order of the steps.
  */
 final class InterfaceDiff {
-    /** The temporary keepalive that triggers a handshake for a migrating peer that normally has no keepalive. */
+    /**
+     * The temporary keepalive interval that triggers a handshake when a peer moves to another interface. It applies to
+     * peers that normally have no keepalive.
+     */
     static final int HANDSHAKE_KEEPALIVE_SECONDS = 25;
 
     private final int slot;
@@ -90,8 +93,8 @@ final class InterfaceDiff {
     }
 
     /**
-     * Adds the link-level changes. The port is bound last, when a failure is reported immediately, but before any peer
-     * can be contacted.
+     * Adds the changes that create and configure the network interface itself, as opposed to its peers. The port is
+     * bound last, when a failure is reported immediately, but before any peer can be contacted.
      */
     void setUpLink(List<NetworkChange> changes) {
         if (!actual.exists()) {

@@ -14,7 +14,7 @@ public record InterfaceKey(PrivateKey privateKey, int listenPort, boolean force)
         }
     }
 
-    /** Creates a key that is applied only once no peer uses the old one. */
+    /** Creates an interface key that replaces the current key only after all peers have stopped using that one. */
     public InterfaceKey(PrivateKey privateKey, int listenPort) {
         this(privateKey, listenPort, false);
     }

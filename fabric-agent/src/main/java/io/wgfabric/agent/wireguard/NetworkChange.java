@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface NetworkChange
         permits NetworkChange.LinkChange, NetworkChange.PeerChange, NetworkChange.RouteChange {
 
-    /** Returns the index of the interface slot, 0 or 1. */
+    /** Returns the index of the WireGuard interface to change: 0 for the main one, 1 for the spare. */
     int slot();
 
     /** A change to the network interface itself. */

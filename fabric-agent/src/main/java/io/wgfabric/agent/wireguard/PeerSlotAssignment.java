@@ -15,7 +15,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which interface slot, main or spare, each peer uses after the next reconcile plan is applied.
+ * Decides which WireGuard interface (slot), main or spare, each peer uses after the next reconcile pass.
  *
  * <p>A peer migrates as soon as its target slot has a live session under the desired keys. Both ends then accept
  * traffic on both slots, so each can switch its route independently. A peer also migrates if its current slot has no
@@ -91,8 +91,8 @@ final class PeerSlotAssignment {
     }
 
     /**
-     * Returns whether the peer can have an entry on the slot. It can if its PSK is known, or if an existing entry
-     * already has a PSK or belongs to the interface's previous key.
+     * Returns whether the peer can be configured on the given WireGuard interface (main or spare). It can if its PSK is
+     * known, or if an existing entry already has a PSK or belongs to the interface's previous key.
      */
     private boolean isConfigurable(DesiredPeer peer, int slot) {
         PublicKey key = peer.key(slot);
@@ -102,8 +102,8 @@ final class PeerSlotAssignment {
     }
 
     /**
-     * Returns whether the peer has a live session on the slot. While the spare is being retired, the desired state no
-     * longer lists its peers, so the current owner of the prefix is checked.
+     * Returns whether the peer has a live session on the given WireGuard interface (main or spare). While the spare is
+     * being retired, the desired state no longer lists its peers, so the current owner of the prefix is checked.
      */
     private boolean hasWorkingSession(DesiredPeer peer, Prefix prefix, int slot) {
         boolean retiring = slot == SPARE && desired.spare() == null;
@@ -112,12 +112,12 @@ final class PeerSlotAssignment {
                 : isConfigurable(peer, slot) && hasLiveSession(peer.key(slot), slot);
     }
 
-    /** Returns whether a peer that is migrating away from the slot still depends on it. */
+    /** Returns whether the given WireGuard interface is still needed by a peer that is moving to the other one. */
     boolean isStillInUse(int slot) {
         return stillInUse[slot];
     }
 
-    /** Returns the IDs of the nodes that await a handshake on their target slot. */
+    /** Returns the IDs of the nodes that await a handshake on the WireGuard interface that they should use. */
     Set<String> pendingPeers() {
         return Collections.unmodifiableSet(pendingPeers);
     }
@@ -127,7 +127,7 @@ final class PeerSlotAssignment {
         return Collections.unmodifiableSet(sparePrefixes);
     }
 
-    /** Returns whether any prefix of the peer is routed through the slot after the plan is applied. */
+    /** Returns whether any of the peer's prefixes is assigned to the given WireGuard interface (main or spare). */
     boolean uses(DesiredPeer peer, int slot) {
         return peer.allowedIps().stream().anyMatch(prefix -> sparePrefixes.contains(prefix) == (slot == SPARE));
     }

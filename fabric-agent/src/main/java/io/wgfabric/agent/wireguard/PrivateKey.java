@@ -61,7 +61,8 @@ public final class PrivateKey {
     }
 
     /**
-     * Returns a copy of the key bytes, for sealed storage or an owner-only file. The caller must zero it.
+     * Returns a copy of the key bytes, to be stored encrypted or in a file that only its owner can read. The caller
+     * must zero it.
      *
      * @throws IllegalStateException if the key was wiped
      */

@@ -92,8 +92,8 @@ public final class Reconciler {
     }
 
     /**
-     * Adds the pool routes, then the route changes for migrating peers. A more specific route moves a peer to the spare
-     * interface, and removing it moves the peer back.
+     * Adds the route changes for the address pools, then for peers that move between WireGuard interfaces. A more
+     * specific route moves a peer to the spare interface, and removing it moves the peer back.
      */
     private static void putRoutes(
             DesiredNetwork desired, ActualNetwork actual, PeerSlotAssignment assignment, List<NetworkChange> changes) {

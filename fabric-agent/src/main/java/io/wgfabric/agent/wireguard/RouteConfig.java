@@ -10,7 +10,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The input to policy routing, which determines whether a packet enters the overlay or bypasses it.
+ * The addresses, subnets and ports from which this node's policy routing rules are built. The rules determine whether a
+ * packet enters the overlay or bypasses it.
  *
  * @param addresses this node's overlay addresses
  * @param pools the overlay address pools

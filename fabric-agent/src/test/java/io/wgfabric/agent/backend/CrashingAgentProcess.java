@@ -21,7 +21,10 @@ final class CrashingAgentProcess {
 
     private CrashingAgentProcess() {}
 
-    /** Expects these arguments: interface, namespace, stage, the peer's underlay address, and the number of changes. */
+    /**
+     * Applies the WireGuard changes of one key rotation stage and halts after the given number of changes. Expects
+     * these arguments: interface, namespace, stage, the peer's underlay address, and the number of changes.
+     */
     public static void main(String[] args) {
         WireGuardBackend backend =
                 WireGuardBackends.open(args[0], KeyRotationStage.keys(), List.of("ip", "netns", "exec", args[1]));

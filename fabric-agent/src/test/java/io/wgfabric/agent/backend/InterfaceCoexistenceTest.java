@@ -67,7 +67,10 @@ class InterfaceCoexistenceTest {
         }
     }
 
-    /** By default, userspace WireGuard shares one socket directory across all network namespaces. */
+    /**
+     * Verifies that an interface name in use in another network namespace is detected before the node joins. By
+     * default, userspace WireGuard shares one socket directory across all network namespaces.
+     */
     @Test
     void detectsNameConflictAcrossNamespacesBeforeJoin() {
         try (WireGuardTestbed testbed = WireGuardTestbed.open()) {

@@ -53,7 +53,7 @@ final class MeshColdStartBenchmark implements AutoCloseable {
     private final List<Node> nodes = new ArrayList<>();
     private final boolean paced;
 
-    /** The result of a benchmark run: the time until pairs connected and the CPU time, in seconds. */
+    /** The result of a benchmark run: how long pairs of nodes took to connect and the CPU time, in seconds. */
     record Result(
             int pairs, int connected, double median, double p99, double max, double cpuSeconds, long handshakeBytes) {
         @Override

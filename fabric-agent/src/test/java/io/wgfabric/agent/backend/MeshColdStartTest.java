@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests a simultaneous start of more nodes than the handshake concurrency limit. Run {@link MeshColdStartBenchmark}
- * manually for larger meshes.
+ * Tests starting a mesh all at once, with more nodes than the limit on concurrent WireGuard handshakes. Run
+ * {@link MeshColdStartBenchmark} manually for larger meshes.
  */
 @Tag("host")
 class MeshColdStartTest {

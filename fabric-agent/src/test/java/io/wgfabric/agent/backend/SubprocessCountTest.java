@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Counts the subprocesses that the backend starts to read and apply state with a cold cache. Time is not measured
- * because it depends on the machine.
+ * Tests how many subprocesses the WireGuard backend starts to read and apply state with a cold cache. Time is not
+ * measured because it depends on the machine.
  */
 @Timeout(180)
 @Tag("host")
@@ -67,7 +67,7 @@ class SubprocessCountTest {
         return node;
     }
 
-    /** Returns the subprocesses that an action starts while the node's monitor is not yet running. */
+    /** Returns the subprocesses that an action starts while the node's {@code ip monitor} is not running. */
     private List<String> startedBy(Node node, Runnable action) throws IOException {
         node.backend().release();
         Files.deleteIfExists(commandLog());
@@ -146,7 +146,10 @@ class SubprocessCountTest {
         assertEquals(new IpRoute(v6Prefix, node.v6), after.spare().routes().get(v6Prefix));
     }
 
-    /** When {@code ip} lists both address families together, it does not label the family of a default route. */
+    /**
+     * Verifies that batched {@code ip} output is parsed separately for each interface and address family. When
+     * {@code ip} lists both address families together, it does not label the family of a default route.
+     */
     @Test
     void parsesBatchOutputPerInterfaceAndFamily() {
         String text = """

@@ -71,7 +71,7 @@ class UserspaceCrashRecoveryTest {
         }
     }
 
-    /** Crashes the agent once after each change that leads to a stage, and returns the number of crashes. */
+    /** Moves the agent to a key rotation stage, crashing it after each change, and returns the crash count. */
     private static int crashAfterEachChange(
             KeyRotationStage stage,
             @Nullable KeyRotationStage previous,

@@ -112,8 +112,8 @@ class UserspaceWireGuardBackendTest {
     }
 
     /**
-     * Simulates wireguard-go running out of inotify instances: it exits right after starting, which deletes the
-     * interface.
+     * Verifies that the backend fails quickly if the userspace WireGuard process exits right after starting. Simulates
+     * wireguard-go running out of inotify instances: it exits right after starting, which deletes the interface.
      */
     @Test
     void failsFastIfProcessExitsImmediately(@TempDir Path tempDir) throws IOException {
@@ -139,8 +139,8 @@ class UserspaceWireGuardBackendTest {
     }
 
     /**
-     * A new PSK applies to the next handshake. The live session continues, so the two ends need not be updated
-     * simultaneously.
+     * Verifies that changing a tunnel's PSK loses no packets. A new PSK applies to the next handshake. The live session
+     * continues, so the two ends need not be updated simultaneously.
      */
     @Test
     void changesPskWithoutPacketLoss() {

@@ -52,8 +52,8 @@ public final class WireGuardTestbed implements AutoCloseable {
     private static final int BRIDGE_HOST_NUMBER = 254;
 
     /**
-     * The timeout for waiting on nodes. It covers the 15 s after which WireGuard renegotiates an unresponsive session,
-     * plus the first retry.
+     * The maximum time that a test waits for nodes to reach an expected state. It covers the 15 s after which WireGuard
+     * renegotiates an unresponsive session, plus the first retry.
      */
     private static final Duration TIMEOUT = Duration.ofSeconds(45);
 
@@ -157,7 +157,10 @@ public final class WireGuardTestbed implements AutoCloseable {
                 desired.addresses(), desired.pools(), List.of(), Set.of(), ports, Set.of(), Set.of(), false);
     }
 
-    /** Sets the interface slot that a pair should use. The default is the main slot. */
+    /**
+     * Sets the WireGuard interface (main or spare) that two nodes use for the tunnel between them. The default is the
+     * main slot.
+     */
     void setPairSlot(Node first, Node second, int slot) {
         pairSlots.put(pairKey(first, second), slot);
     }

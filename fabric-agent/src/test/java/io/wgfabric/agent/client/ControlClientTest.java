@@ -119,7 +119,10 @@ class ControlClientTest {
         }
     }
 
-    /** The fallback lets a node receive netmaps through the tunnel from a manager whose address has changed. */
+    /**
+     * Verifies that the client tries the managers' overlay addresses if the underlay ones are unreachable. The fallback
+     * lets a node receive netmaps through the tunnel from a manager whose address has changed.
+     */
     @Test
     void fallsBackToOverlayAddressesWhenUnderlayIsUnreachable() throws Exception {
         List<Socket> connections = new ArrayList<>();

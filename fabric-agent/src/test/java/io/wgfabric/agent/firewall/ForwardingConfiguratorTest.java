@@ -127,8 +127,8 @@ class ForwardingConfiguratorTest {
     }
 
     /**
-     * The hub is attached to 192.168.7.0/24, but another node advertises it, so the hub must not forward to it
-     * directly.
+     * Verifies that a hub forwards traffic for other nodes' subnets only through the overlay. The hub is attached to
+     * 192.168.7.0/24, but another node advertises it, so the hub must not forward to it directly.
      */
     @Test
     void hubForwardsToRemoteSubnetsOnlyThroughOverlay() {
@@ -164,7 +164,10 @@ class ForwardingConfiguratorTest {
         assertEquals("1", Files.readString(v6));
     }
 
-    /** The configuration exercises every kind of forwarding rule. */
+    /**
+     * Verifies that {@code nft} accepts the generated forwarding rules. The configuration exercises every kind of
+     * forwarding rule.
+     */
     @Test
     @Tag("host")
     void nftAcceptsGeneratedRules() throws IOException {
@@ -189,7 +192,10 @@ class ForwardingConfiguratorTest {
         }
     }
 
-    /** The ruleset is flushed while the forwarding sysctl stays on, as with {@code systemctl reload nftables}. */
+    /**
+     * Verifies that flushed nftables forwarding rules are restored, even after an agent restart. The ruleset is flushed
+     * while the forwarding sysctl stays on, as with {@code systemctl reload nftables}.
+     */
     @Test
     @Tag("host")
     void restoresFlushedRulesAcrossAgentRestarts() throws IOException {

@@ -38,7 +38,10 @@ class LeakGuardTest {
                 .sum();
     }
 
-    /** The host's default route bypasses the overlay, as it would with a full-tunnel VPN. */
+    /**
+     * Verifies that packets for overlay addresses are dropped instead of leaving through another interface. The host's
+     * default route bypasses the overlay, as it would with a full-tunnel VPN.
+     */
     @Test
     void dropsOverlayPacketsOnOtherInterfaces() {
         assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");

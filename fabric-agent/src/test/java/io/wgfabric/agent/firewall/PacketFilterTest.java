@@ -179,7 +179,7 @@ class PacketFilterTest {
         }
     }
 
-    /** A table's error is reported for as long as it persists, independently of other tables. */
+    /** Verifies that an error in one nftables table is reported while it persists, regardless of other tables. */
     @Test
     void tracksErrorsPerTable() {
         assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");
@@ -196,7 +196,8 @@ class PacketFilterTest {
     }
 
     /**
-     * The rules stay active after the agent stops, and a restarted agent removes them if there is no longer a policy.
+     * Verifies that the filter rules stay active after the agent stops. A restarted agent removes them if there is no
+     * longer a policy.
      */
     @Test
     void rulesSurviveAgentRestart() {

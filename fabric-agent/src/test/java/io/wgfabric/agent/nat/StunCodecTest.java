@@ -20,7 +20,9 @@ class StunCodecTest {
     private static final Endpoint V6 = Endpoint.parse("[2001:db8:1234:5678:11:2233:4455:6677]:32853");
     private static final Bytes TRANSACTION = Bytes.parseHex("b7e7a701bc34d686fa87dfae");
 
-    /** The sample request from section 2.1. It includes PRIORITY, a comprehension-required ICE attribute. */
+    /**
+     * The sample STUN request from RFC 5769 section 2.1. It includes PRIORITY, a comprehension-required ICE attribute.
+     */
     private static final byte[] REQUEST = hex("000100582112a442b7e7a701bc34d686fa87dfae"
             + "802200105354554e207465737420636c69656e74"
             + "002400046e0001ff"
@@ -29,14 +31,14 @@ class StunCodecTest {
             + "000800149aeaa70cbfd8cb56781ef2b5b2d3f249c1b571a2"
             + "80280004e57a3bcf");
 
-    /** The sample IPv4 response from section 2.2. */
+    /** The sample IPv4 STUN response from RFC 5769 section 2.2. */
     private static final byte[] RESPONSE_V4 = hex("0101003c2112a442b7e7a701bc34d686fa87dfae"
             + "8022000b7465737420766563746f7220"
             + "002000080001a147e112a643"
             + "000800142b91f599fd9e90c38c7489f92af9ba53f06be7d7"
             + "80280004c07d4c96");
 
-    /** The sample IPv6 response from section 2.3. */
+    /** The sample IPv6 STUN response from RFC 5769 section 2.3. */
     private static final byte[] RESPONSE_V6 = hex("010100482112a442b7e7a701bc34d686fa87dfae"
             + "8022000b7465737420766563746f7220"
             + "002000140002a1470113a9faa5d3f179bc25f4b5bed2b9d9"
@@ -44,7 +46,8 @@ class StunCodecTest {
             + "80280004c8fb0b4c");
 
     /**
-     * The sample request from section 2.4. It has long-term credentials, which this server ignores, and no fingerprint.
+     * The sample STUN request with long-term authentication from RFC 5769 section 2.4. It has long-term credentials,
+     * which this server ignores, and no fingerprint.
      */
     private static final byte[] LONG_TERM_REQUEST = hex("000100602112a44278ad3433c6ad72c029da412e"
             + "00060012e3839ee38388e383aae38383e382afe382b90000"
@@ -101,7 +104,10 @@ class StunCodecTest {
         assertEquals(44, response.length, "the response must have no fingerprint if the request has none");
     }
 
-    /** {@code turnutils_stunclient} and most other clients send a request without attributes. */
+    /**
+     * Verifies that a STUN request that consists of only a header is answered. {@code turnutils_stunclient} and most
+     * other clients send a request without attributes.
+     */
     @Test
     void respondsToHeaderOnlyRequest() {
         byte[] bare = hex("000100002112a442b7e7a701bc34d686fa87dfae");

@@ -89,7 +89,7 @@ class PathSelectorTest {
         return PublicKey.of(bytes);
     }
 
-    /** One end of a pair, with its simulated interface state and its path selector. */
+    /** A node at one end of a tunnel, with its simulated interface state and its path selector. */
     private final class TestNode {
         private final PathSelector paths = new PathSelector();
         private final Member self;
@@ -130,7 +130,7 @@ class PathSelectorTest {
             return path;
         }
 
-        /** Returns the path in a hub topology, or null if there is none. */
+        /** Returns the path to another node in a hub-and-spoke topology, or null if there is none. */
         @Nullable PeerPath hubPathTo(Member other, List<Member> members) {
             Netmap netmap = new Netmap(
                     ClusterId.of(1),
@@ -331,7 +331,10 @@ class PathSelectorTest {
         direct(local.pathTo(moved));
     }
 
-    /** After a NAT reboot the new endpoint can arrive long before the old path is detected as dead. */
+    /**
+     * Verifies that a lost direct path through a NAT is retried immediately and then every 15 seconds. After a NAT
+     * reboot the new endpoint can arrive long before the old path is detected as dead.
+     */
     @Test
     void retriesLostNatPathImmediatelyThenEveryFifteenSeconds() {
         TestNode local = holePunchedNode();
@@ -436,7 +439,10 @@ class PathSelectorTest {
         direct(local.pathTo(other));
     }
 
-    /** The initiator pings periodically, and the responder notices when the pings stop. */
+    /**
+     * Verifies that both ends of an idle tunnel detect the failure of its path within 15 seconds. The initiator pings
+     * periodically, and the responder notices when the pings stop.
+     */
     @Test
     void detectsDeadIdlePathWithinFifteenSeconds() {
         Member other = member(6, Role.PEER, "192.0.2.6", null);
@@ -630,7 +636,10 @@ class PathSelectorTest {
                 "a spoke without a hub must have no path");
     }
 
-    /** If one end left the hub before the other's next evaluation, its packets would be dropped until then. */
+    /**
+     * Verifies that two former spokes switch from the hub to a direct path together, after their handshake. If one end
+     * left the hub before the other's next evaluation, its packets would be dropped until then.
+     */
     @Test
     void formerSpokesLeaveHubTogetherAfterHandshake() {
         TestNode spoke = new TestNode(left);
@@ -673,7 +682,8 @@ class PathSelectorTest {
     }
 
     /**
-     * If a node claims another node's overlay address as its endpoint, packets to it would loop back into the tunnel.
+     * Verifies that another node's overlay address is never used as a peer's endpoint. If a node claims another node's
+     * overlay address as its endpoint, packets to it would loop back into the tunnel.
      */
     @Test
     void ignoresOverlayAddressOfAnotherNodeAsCandidate() {
@@ -684,7 +694,10 @@ class PathSelectorTest {
         assertEquals("192.0.2.6:51820", candidate.main().toString());
     }
 
-    /** Nodes report their own endpoints, so a malicious node could make its peers send packets to themselves. */
+    /**
+     * Verifies that loopback, multicast and overlay addresses are never used as a peer's endpoint. Nodes report their
+     * own endpoints, so a malicious node could make its peers send packets to themselves.
+     */
     @Test
     void ignoresLoopbackMulticastAndOverlayCandidates() {
         Predicate<Address> isOverlay = Address.parse("10.9.0.4")::equals;

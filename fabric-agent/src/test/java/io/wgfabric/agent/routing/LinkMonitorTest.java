@@ -26,7 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("host")
 class LinkMonitorTest {
-    /** The number of reconcile passes that an agent runs in a few seconds while peers migrate. */
+    /**
+     * The number of consecutive reconcile passes that a test runs. An agent runs about this many in a few seconds while
+     * peers migrate.
+     */
     private static final int PASSES = 50;
 
     @TempDir

@@ -78,7 +78,10 @@ class PolicyRoutingRulesTest {
         assertEquals("rule add pref 5182 from all lookup 5182 protocol kernel", exit.get(exit.size() - 1));
     }
 
-    /** A full-tunnel wg-quick configuration adds two rules without an explicit priority. */
+    /**
+     * Verifies that other programs' rules with kernel-assigned priorities are moved behind the overlay rules. A
+     * full-tunnel wg-quick configuration adds two rules without an explicit priority.
+     */
     @Test
     void movesAutoPriorityRulesAfterOverlayRules() {
         String wgQuickRules = """
@@ -121,7 +124,10 @@ class PolicyRoutingRulesTest {
         assertEquals(List.of(), changes(RouteConfig.empty(Set.of(51820)), DEFAULT_RULES));
     }
 
-    /** The other cluster is recognized by its WireGuard source port. */
+    /**
+     * Verifies that the routing rules of another cluster on the same host are left in place. The other cluster is
+     * recognized by its WireGuard source port.
+     */
     @Test
     void preservesRulesOfAnotherCluster() {
         RouteConfig second = new RouteConfig(
@@ -179,7 +185,10 @@ class PolicyRoutingRulesTest {
                 exit);
     }
 
-    /** Uses the real kernel to install, reapply, change and remove the rules for both address families. */
+    /**
+     * Verifies that an unreachable exit node blocks internet traffic until its use is disabled. Uses the real kernel to
+     * install, reapply, change and remove the rules for both address families.
+     */
     @Test
     @Tag("host")
     void unreachableExitNodeBlocksInternetUntilDisabled() {
@@ -212,7 +221,8 @@ class PolicyRoutingRulesTest {
     }
 
     /**
-     * An operator approves a subnet route that contains the nodes' underlay addresses, such as a corporate 10.0.0.0/8.
+     * Verifies that a subnet route that contains the nodes' underlay addresses causes no routing loop. An operator
+     * approves a subnet route that contains the nodes' underlay addresses, such as a corporate 10.0.0.0/8.
      */
     @Test
     @Tag("host")
@@ -237,7 +247,10 @@ class PolicyRoutingRulesTest {
         }
     }
 
-    /** Simulates a restart of systemd-networkd, which removes other programs' rules and routes. */
+    /**
+     * Verifies that routing rules and routes are restored after another program has flushed them. Simulates a restart
+     * of systemd-networkd, which removes other programs' rules and routes.
+     */
     @Test
     @Tag("host")
     void restoresFlushedRulesAndRoutes() {

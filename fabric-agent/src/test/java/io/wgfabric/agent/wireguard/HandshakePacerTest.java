@@ -68,7 +68,7 @@ class HandshakePacerTest {
     }
 
     /**
-     * Returns the number of retries at the given time.
+     * Returns the number of handshakes that the pacer retries at the given time.
      *
      * @param laterHandshake the handshake time that a second read of the interface returns
      */

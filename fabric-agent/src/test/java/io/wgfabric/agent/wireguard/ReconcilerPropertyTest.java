@@ -249,8 +249,8 @@ class ReconcilerPropertyTest {
     }
 
     /**
-     * Asserts that a retired spare interface has only cluster members as peers and exists only while one has a live
-     * session.
+     * Asserts that a spare interface that is being removed remains only while a peer has a live session on it. All of
+     * its peers must be cluster members.
      */
     private static void assertSpareIsDraining(
             DesiredNetwork desired, ActualInterface slot, Instant now, String context) {

@@ -332,7 +332,10 @@ class ReconcilerTest {
         assertTrue(backend.read().main().peers().isEmpty());
     }
 
-    /** Simulates a node that has lost its local store and cannot reach a manager. */
+    /**
+     * Verifies that a peer whose PSK is unknown is kept only if WireGuard already has a PSK for that peer. Simulates a
+     * node that has lost its local store and cannot reach a manager.
+     */
     @Test
     void keepsPeerWithUnknownPskOnlyIfEntryHasOne() {
         apply(network(MAIN, null, withPsks(0, psk(1), PresharedKey.NONE)));

@@ -29,13 +29,16 @@ public final class Limits {
     public static final Duration MAX_TOKEN_TTL = Duration.ofDays(366);
     /** The minimum lifetime of a join token. */
     public static final Duration MIN_TOKEN_TTL = Duration.ofSeconds(1);
-    /** The number of most recent outcomes that are retained regardless of age, to deduplicate retries by request ID. */
+    /** The number of most recent command outcomes that are always retained, to deduplicate retried requests. */
     public static final int MIN_RETAINED_OUTCOMES = 20_000;
-    /** The minimum time for which an outcome is retained. It is longer than any built-in client keeps retrying. */
+    /**
+     * The minimum time for which a command's outcome is retained, to deduplicate retried requests. It is longer than
+     * any built-in client keeps retrying.
+     */
     public static final Duration OUTCOME_RETENTION = Duration.ofMinutes(1);
     /**
-     * The maximum number of retained outcomes. New commands are rejected while this many are younger than
-     * {@link #OUTCOME_RETENTION}.
+     * The maximum number of command outcomes that are retained to deduplicate retried requests. New commands are
+     * rejected while this many are younger than {@link #OUTCOME_RETENTION}.
      */
     public static final int MAX_RETAINED_OUTCOMES = 300_000;
     /** The maximum number of removed managers that are tracked. The oldest are evicted. */
@@ -50,9 +53,12 @@ public final class Limits {
      * The default time for which an ephemeral node can be offline before it is removed. Its token can override this.
      */
     public static final Duration DEFAULT_EPHEMERAL_GRACE = Duration.ofMinutes(5);
-    /** The minimum grace period of an ephemeral node. It is longer than the time needed to mark a node offline. */
+    /**
+     * The shortest configurable time for which an ephemeral node can be offline before it is removed. It is longer than
+     * the time needed to mark a node offline.
+     */
     public static final Duration MIN_EPHEMERAL_GRACE = Duration.ofSeconds(15);
-    /** The maximum grace period of an ephemeral node. */
+    /** The longest configurable time for which an ephemeral node can be offline before it is removed. */
     public static final Duration MAX_EPHEMERAL_GRACE = Duration.ofDays(30);
     /** The maximum duration of a quarantine that has an expiry. */
     public static final Duration MAX_QUARANTINE_DURATION = Duration.ofDays(366);
@@ -63,7 +69,7 @@ public final class Limits {
 
     /** The maximum number of address reservations in a cluster. */
     public static final int MAX_RESERVATIONS = 100_000;
-    /** The number of released addresses above which they are reused in preference to never-used addresses. */
+    /** The number of released addresses above which allocation prefers them to never-used addresses. */
     public static final int ADDRESS_REUSE_THRESHOLD = 100_000;
     /** The maximum number of subnet routes that a node can advertise. */
     public static final int MAX_ROUTES = 16;
@@ -79,7 +85,7 @@ public final class Limits {
 
     /** The maximum number of rules in an access policy. */
     public static final int MAX_POLICY_RULES = 1_000;
-    /** The maximum number of tests in an access policy. */
+    /** The maximum number of tests (assertions about allowed and denied traffic) in an access policy. */
     public static final int MAX_POLICY_TESTS = 200;
     /** The maximum number of selectors in the rules of an access policy, after groups are expanded. */
     public static final int MAX_POLICY_SELECTORS = 10_000;

@@ -3,7 +3,8 @@ package io.wgfabric.api.common;
 import java.util.regex.Pattern;
 
 /**
- * The idempotency key of a command: 1 to 128 characters of {@code A-Z a-z 0-9 . _ : -}.
+ * The idempotency key of a command, which lets the cluster recognize a retry. It has 1 to 128 characters of {@code A-Z
+ * a-z 0-9 . _ : -}.
  *
  * <p>A retry by the same actor with the same ID returns the original outcome, for at least
  * {@link Limits#OUTCOME_RETENTION}. Reusing the ID for a different command is rejected with

@@ -3,11 +3,11 @@ package io.wgfabric.api.common;
 import java.util.Objects;
 
 /**
- * The version of the replicated state, consisting of an epoch and a revision. Versions are ordered by epoch first,
- * because a restored cluster resumes from the revision of its backup.
+ * The version of the replicated state: an epoch, which each disaster recovery increments, and a revision. Versions are
+ * ordered by epoch first, because a restored cluster resumes from the revision of its backup.
  */
 public record StateVersion(long epoch, Revision revision) implements Comparable<StateVersion> {
-    /** The version that precedes every state of every cluster. */
+    /** The lowest version, which sorts before the version of any real state. */
     public static final StateVersion NONE = new StateVersion(0, Revision.ZERO);
 
     public StateVersion {

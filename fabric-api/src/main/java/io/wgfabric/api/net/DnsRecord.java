@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record DnsRecord(NodeName name, String target) {
     /**
-     * Creates a record.
+     * Creates a custom DNS record.
      *
      * @throws IllegalArgumentException if the target is neither an IP address nor a valid node name
      */

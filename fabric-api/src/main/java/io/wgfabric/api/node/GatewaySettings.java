@@ -8,8 +8,9 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
- * The settings that all gateways share, so that a device sees them as a single WireGuard peer. These values are written
- * into device configuration files, so key rotation does not change them.
+ * The settings shared by all gateways, the nodes through which agentless WireGuard devices connect. Because they are
+ * shared, a device sees all gateways as a single WireGuard peer. These values are written into device configuration
+ * files, so key rotation does not change them.
  *
  * @param key the shared WireGuard public key
  * @param host the host name or IP address that devices connect to; IPv6 without brackets
@@ -17,10 +18,13 @@ import java.util.regex.Pattern;
  * @param addresses the shared overlay addresses, at most one per family; the first also serves DNS
  */
 public record GatewaySettings(PublicKey key, String host, int port, List<Address> addresses) {
-    /** The default listen port for devices, which follows the default ports of the two interface slots. */
+    /**
+     * The default UDP port on which gateways listen for devices. It follows the default ports of the main and spare
+     * WireGuard interfaces.
+     */
     public static final int DEFAULT_PORT = 51_822;
 
-    /** The name for which the shared addresses are reserved. No node can use it. */
+    /** The node name under which the gateways' shared overlay addresses are reserved. No node can use it. */
     public static final NodeName RESERVED_NAME = new NodeName("fabric-gateways");
 
     /**

@@ -4,8 +4,9 @@ import io.wgfabric.api.common.Revision;
 import java.time.Instant;
 
 /**
- * An in-progress rotation of a node's two WireGuard keys, which uses both interface slots to avoid packet loss. All
- * pairs normally use the main interface. The rotating node passes through these phases:
+ * An in-progress rotation of a node's WireGuard keys, which uses a spare interface to avoid packet loss. It replaces
+ * the keys of both interfaces. All pairs normally use the main interface. The rotating node passes through these
+ * phases:
  *
  * <ol>
  *   <li>{@link Phase#WAITING}: another rotation is in progress. All waiting rotations start as one batch.
@@ -34,7 +35,7 @@ public record KeyRotation(Phase phase, Instant began, Revision since) {
         MOVE_BACK
     }
 
-    /** Returns whether the node's pairs should use the spare interface in this phase. */
+    /** Returns whether the rotating node's tunnels should use the spare WireGuard interface in this phase. */
     public boolean isOnSpare() {
         return phase == Phase.MOVE_OUT || phase == Phase.REKEY_MAIN;
     }

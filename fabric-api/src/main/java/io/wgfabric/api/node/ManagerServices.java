@@ -5,7 +5,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The service addresses and capabilities that a manager advertises.
+ * The REST API and Raft addresses that a manager advertises, with its feature level and public key.
  *
  * @param api the {@code HOST:PORT} of its REST API
  * @param replication the {@code HOST:PORT} for Raft replication
@@ -39,12 +39,12 @@ public record ManagerServices(
         }
     }
 
-    /** Creates the services of a manager that supports only feature level 1. */
+    /** Creates the endpoints of a manager that supports only the initial feature level. */
     public ManagerServices(String api, String replication) {
         this(api, replication, null, null);
     }
 
-    /** Returns the highest feature level that the manager's software supports. */
+    /** Returns the highest feature level (compatibility version) that the manager's software supports. */
     public int maxFeatureLevel() {
         return level == null ? 1 : level;
     }

@@ -56,7 +56,7 @@ public record NodeEndpoints(
         this(addresses, mainPort, sparePort, null);
     }
 
-    /** Returns the minimum feature level at which every manager can read these endpoints. */
+    /** Returns the minimum cluster feature level (compatibility version) needed to store these endpoints. */
     public int requiredFeatureLevel() {
         return reflexive == null ? 1 : 2;
     }

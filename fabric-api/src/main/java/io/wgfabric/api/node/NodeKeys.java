@@ -6,8 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The WireGuard public keys of a node, one per interface slot. An agent's two keys differ; a device has the same key in
- * both slots.
+ * The public keys of a node's main and spare WireGuard interfaces. An agent's two keys differ; a device has the same
+ * key in both slots.
  *
  * @param mainGeneration the PSK generation of the main key (see {@code PresharedKeyState}); null for no PSK
  * @param spareGeneration the PSK generation of the spare key; null for no PSK
@@ -27,7 +27,7 @@ public record NodeKeys(
         }
     }
 
-    /** Creates keys without a PSK generation. */
+    /** Creates node keys that are used without a pre-shared key (PSK). */
     public NodeKeys(PublicKey main, PublicKey spare) {
         this(main, spare, null, null);
     }
@@ -51,14 +51,14 @@ public record NodeKeys(
         return slot == InterfaceSlot.MAIN ? main : spare;
     }
 
-    /** Returns the PSK generation of the key in the given slot, or 0 for no PSK. */
+    /** Returns the version (generation) of the PSK secret for the given interface's key, or 0 for no PSK. */
     public int generation(InterfaceSlot slot) {
         Integer generation = slot == InterfaceSlot.MAIN ? mainGeneration : spareGeneration;
         return generation == null ? 0 : generation;
     }
 
     /**
-     * Returns a copy with a new key in the given slot.
+     * Returns a copy with a new key for the given WireGuard interface (main or spare).
      *
      * @param generation the PSK generation of the new key; 0 for no PSK
      */
@@ -69,7 +69,7 @@ public record NodeKeys(
                 : new NodeKeys(main, key, mainGeneration, storedGeneration);
     }
 
-    /** Returns a copy in which both keys have the given PSK generation, or no PSK if it is 0. */
+    /** Returns a copy in which both keys use the given version (generation) of the PSK secret, or no PSK if 0. */
     public NodeKeys withGeneration(int generation) {
         return new NodeKeys(main, spare, nullIfZero(generation), nullIfZero(generation));
     }

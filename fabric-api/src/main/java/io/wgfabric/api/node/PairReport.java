@@ -19,7 +19,7 @@ public record PairReport(
     private static final String NEVER = "-";
     private static final String VIA = "via";
 
-    /** The maximum handshake age, about 30 years. */
+    /** The maximum handshake age that can be reported, in seconds (about 30 years). */
     private static final long MAX_SECONDS = 1_000_000_000L;
 
     private static final String FORMAT_ERROR =
@@ -36,7 +36,11 @@ public record PairReport(
         }
     }
 
-    /** @param handshakeSeconds the handshake age, capped at the maximum; null if there was no handshake */
+    /**
+     * Returns the report for a direct, non-relayed tunnel.
+     *
+     * @param handshakeSeconds the handshake age, capped at the maximum; null if there was no handshake
+     */
     public static PairReport direct(NodeId other, @Nullable Long handshakeSeconds) {
         return new PairReport(other, handshakeSeconds == null ? null : Math.min(handshakeSeconds, MAX_SECONDS), null);
     }
@@ -45,7 +49,11 @@ public record PairReport(
         return new PairReport(other, null, via);
     }
 
-    /** @throws IllegalArgumentException if the text is not a valid pair report */
+    /**
+     * Parses a tunnel report from its text form.
+     *
+     * @throws IllegalArgumentException if the text is not a valid tunnel report
+     */
     public static PairReport parse(String text) {
         String[] fields = text.split(" ", -1);
         if (fields.length == 3 && fields[1].equals(VIA)) {

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 @FunctionalInterface
 public interface Authorizer {
     /**
-     * A description of a command that is about to be proposed.
+     * A description of the command to authorize, before it is proposed to the Raft log.
      *
      * @param action the command name as in the audit log, such as {@code create-token}, {@code join-node} or
      *     {@code remove-node}
@@ -25,8 +25,8 @@ public interface Authorizer {
     }
 
     /**
-     * Decides whether a command may be proposed. This method can be called from any thread and must not block; run
-     * lookups on your own executor.
+     * Decides whether a command may be proposed to the Raft log. This method can be called from any thread and must not
+     * block; run lookups on your own executor.
      *
      * @return a stage that completes with false to reject the command as {@code Rejection.Reason.NOT_ALLOWED}. If the
      *     stage fails or takes longer than 10 seconds, nothing is changed and the caller gets an

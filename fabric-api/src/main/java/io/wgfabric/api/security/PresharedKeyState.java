@@ -21,7 +21,7 @@ public record PresharedKeyState(int generation, boolean on) {
         }
     }
 
-    /** Returns the generation that a newly published key gets, or 0 if PSKs are disabled. */
+    /** Returns the version (generation) of the PSK secret for new WireGuard keys, or 0 if PSKs are disabled. */
     public int activeGeneration() {
         return on ? generation : 0;
     }

@@ -14,7 +14,7 @@ import java.util.SortedMap;
  *     generation 1, which managers receive when they join
  */
 public record SealingKeyState(int generation, SortedMap<NodeId, Bytes> wrapped) {
-    /** The state of a sealing key that has never been rotated. */
+    /** The state before the first rotation of the key that encrypts the cluster's secrets. */
     public static final SealingKeyState INITIAL = new SealingKeyState(1, Collections.emptySortedMap());
 
     public SealingKeyState {

@@ -4,8 +4,9 @@ import java.time.Instant;
 import java.util.Objects;
 
 /**
- * The generations of a signing key that are currently trusted. Outside a rotation all three numbers are equal. A
- * rotation publishes a new generation, activates it, and then retires the old one, so at most two exist at a time.
+ * The oldest trusted, active and newest versions (generations) of a signing key. Outside a rotation all three numbers
+ * are equal. A rotation publishes a new generation, activates it, and then retires the old one, so at most two exist at
+ * a time.
  *
  * @param oldest the oldest generation whose signatures are still trusted
  * @param used the active generation, which signs
@@ -13,7 +14,7 @@ import java.util.Objects;
  * @param since when any of these last changed
  */
 public record SigningKeyGenerations(int oldest, int used, int newest, Instant since) {
-    /** The generations of a key that has never been rotated. */
+    /** The version numbers of a signing key that has never been rotated. */
     public static final SigningKeyGenerations INITIAL = new SigningKeyGenerations(1, 1, 1, Instant.EPOCH);
 
     public SigningKeyGenerations {

@@ -1,4 +1,4 @@
-/** Actors, operators, join tokens, authorization and the public state of the cluster's keys. */
+/** Callers' identities, operators, join tokens, authorization and the public state of the cluster's keys. */
 @NullMarked
 package io.wgfabric.api.security;
 

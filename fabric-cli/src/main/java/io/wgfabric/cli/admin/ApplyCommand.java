@@ -59,7 +59,7 @@ public final class ApplyCommand extends ApiCommand {
     private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
     /**
-     * The machine-readable output.
+     * The result of {@code fabric apply}, as printed in JSON or YAML.
      *
      * @param files the secret files that were written
      */
@@ -116,7 +116,10 @@ public final class ApplyCommand extends ApiCommand {
         }
     }
 
-    /** Rejects a caller who is not an admin, or whom the file would revoke, because the apply would fail partway. */
+    /**
+     * Fails if the caller is not an admin or would be revoked by the configuration file. The apply would otherwise fail
+     * partway.
+     */
     private void requireRetainedAdmin(ClusterConfig desired) throws IOException {
         SessionInfo session = client.api().getSignInOptions().value().session();
         String admin = Operator.AccessLevel.ADMIN.text();

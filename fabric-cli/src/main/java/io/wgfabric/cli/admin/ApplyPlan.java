@@ -84,7 +84,10 @@ final class ApplyPlan {
         return List.copyOf(steps);
     }
 
-    /** Returns the differences that cannot be applied now. A later plan includes them once they can be. */
+    /**
+     * Returns notes on the configuration differences that cannot be applied yet. A later plan includes them once they
+     * can be.
+     */
     List<String> notes() {
         return List.copyOf(notes);
     }
@@ -123,7 +126,7 @@ final class ApplyPlan {
                         api -> api.reserveAddress(address, new NodeName(name))));
     }
 
-    /** Calls the action for each item of {@code source} that {@code others} lacks under the same name. */
+    /** Calls the action for each item that is in {@code source} but not in {@code others} under the same name. */
     private static <T> void forEachMissing(
             Map<String, SortedSet<T>> source, Map<String, SortedSet<T>> others, BiConsumer<String, T> action) {
         source.forEach((name, items) -> items.stream()
@@ -148,7 +151,10 @@ final class ApplyPlan {
         }
     }
 
-    /** Plans a hub change. Hubs are added before the topology changes and removed afterwards. */
+    /**
+     * Plans the request that changes whether a node is a hub in the hub-and-spoke topology. Hubs are added before the
+     * topology changes and removed afterwards.
+     */
     private void planHub(String name, NodeConfig desired, boolean hub) {
         NodeInfo node = node(name);
         boolean manager = ClusterSnapshot.isManager(node);

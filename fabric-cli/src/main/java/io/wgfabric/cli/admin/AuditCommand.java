@@ -48,7 +48,10 @@ import tools.jackson.databind.node.ObjectNode;
 public final class AuditCommand extends ApiCommand {
     private static final long POLL_INTERVAL_MILLIS = 1_000;
 
-    /** Consecutive failed requests after which {@code --follow} gives up. Each takes 6 s plus an increasing backoff. */
+    /**
+     * The number of consecutive failed requests after which {@code --follow} gives up. Each takes 6 s plus an
+     * increasing backoff.
+     */
     private static final int MAX_CONSECUTIVE_FAILURES = 10;
 
     @Spec
@@ -177,8 +180,8 @@ public final class AuditCommand extends ApiCommand {
     }
 
     /**
-     * Saves the cursor after the entries have been printed, so that an interruption may repeat entries but never skips
-     * any.
+     * Saves the number of the last printed audit entry to the cursor file. Saving after printing means that an
+     * interruption may repeat entries but never skips any.
      */
     private void saveCursor(AuditLogReader reader) throws IOException {
         AuditEntry newest = reader.verifier().last();

@@ -33,6 +33,8 @@ final class AuditLogReader {
     private long cursor;
 
     /**
+     * Creates a reader that starts after the given audit entry.
+     *
      * @param nodeLog whether to read the separate log of node-initiated changes
      * @param after the entry number after which to start
      */

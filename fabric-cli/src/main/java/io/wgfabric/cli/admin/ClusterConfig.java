@@ -53,7 +53,10 @@ public record ClusterConfig(
         @Nullable SortedMap<String, String> operators,
         @Nullable JsonNode policy,
         @Nullable JsonNode signIn) {
-    /** The keyword that removes a setting. An empty value is rejected instead, because it is usually a mistake. */
+    /**
+     * The value {@code none}, which removes a setting when used in the configuration file. An empty value is rejected
+     * instead, because it is usually a mistake.
+     */
     static final JsonNode NONE = StringNode.valueOf("none");
 
     private static final long MAX_BYTES = 2 << 20;
@@ -74,7 +77,11 @@ public record ClusterConfig(
         }
     }
 
-    /** @param rotateEvery the key rotation interval, such as {@code 30d}; null for never */
+    /**
+     * The mesh-wide settings: topology, key rotation and pre-shared keys.
+     *
+     * @param rotateEvery the key rotation interval, such as {@code 30d}; null for never
+     */
     record MeshConfig(
             String topology,
             @Nullable String rotateEvery,
@@ -88,6 +95,8 @@ public record ClusterConfig(
     }
 
     /**
+     * The desired settings of one node.
+     *
      * @param hub null for the default: managers are hubs, other nodes are not
      * @param routes the approved subnet routes
      * @param sameSite whether other routers serve the same site
@@ -107,6 +116,8 @@ public record ClusterConfig(
     }
 
     /**
+     * The cluster's DNS settings: domain, records and upstream servers.
+     *
      * @param records the addresses of each name, or the node that it is an alias for
      * @param upstreams the DNS servers of each private domain, as {@code ADDRESS:PORT}
      */
@@ -171,7 +182,11 @@ public record ClusterConfig(
         }
     }
 
-    /** @throws IllegalArgumentException if the file is invalid; the message gives the location */
+    /**
+     * Reads and validates a cluster configuration file.
+     *
+     * @throws IllegalArgumentException if the file is invalid; the message gives the location
+     */
     public static ClusterConfig read(Path file) throws IOException {
         ObjectNode tree = YamlCodec.read(file, MAX_BYTES, "pools");
         requireValues(tree, file + ": ");

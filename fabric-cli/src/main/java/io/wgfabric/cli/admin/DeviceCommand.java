@@ -177,7 +177,11 @@ public final class DeviceCommand {
             return 0;
         }
 
-        /** @param file the configuration text; null if it was written to disk */
+        /**
+         * The result of adding a device, as printed in JSON or YAML.
+         *
+         * @param file the configuration text; null if it was written to disk
+         */
         record AddResult(
                 NodeId id,
                 NodeName name,
@@ -185,7 +189,8 @@ public final class DeviceCommand {
                 @Nullable String file) {}
 
         /**
-         * Returns the output files. They are validated up front, because a private key that cannot be written is lost.
+         * Returns the paths to which the device's configuration will be written. They are validated up front, because a
+         * private key that cannot be written is lost.
          */
         private List<Path> outputPaths() throws IOException {
             List<String> extensions = DeviceConfigWriter.extensions(platform);
@@ -343,7 +348,7 @@ public final class DeviceCommand {
     static final class ImportCommand extends ApiCommand {
         private static final int MAX_BYTES = 4 << 20;
 
-        /** The number of peers that fit in one request. */
+        /** The maximum number of WireGuard peers imported per API request. */
         private static final int BATCH_SIZE = 150;
 
         @Parameters(paramLabel = "FILE", description = "The server's wg-quick or wg-easy configuration file.")

@@ -291,7 +291,10 @@ public final class NodeCommand {
 
     /** Rewrites {@code -TAG} arguments, which picocli would otherwise parse as options. */
     static final class TagRemovalPreprocessor implements IParameterPreprocessor {
-        /** Replaces the leading dash. Tags cannot contain this character. */
+        /**
+         * The character that replaces the dash of a {@code -TAG} argument, so that it is not parsed as an option. Tags
+         * cannot contain this character.
+         */
         static final String MARKER = " ";
 
         private static final Pattern REMOVAL = Pattern.compile("-[^-].*");

@@ -11,7 +11,7 @@ import io.wgfabric.manager.client.Response;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
-/** Implements {@code fabric time}, which manages the cluster time that governs token and quarantine expiry. */
+/** Implements {@code fabric time}, which manages the cluster-wide clock used to expire tokens and quarantines. */
 @Command(
         name = "time",
         description = "Show the cluster time, or correct it after a clock error.",

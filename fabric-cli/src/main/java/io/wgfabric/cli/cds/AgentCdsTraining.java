@@ -30,9 +30,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Class data sharing (CDS) training run for the agent, from startup until it is idle. It runs in a separate process so
- * that the archive contains only the classes that an agent needs, which saves memory in every agent. It uses the
- * manager started by {@link CdsTraining} and a fake WireGuard backend.
+ * Runs an agent from startup until idle, so that the JVM can archive its classes for class data sharing (CDS). It runs
+ * in a separate process so that the archive contains only the classes that an agent needs, which saves memory in every
+ * agent. It uses the manager started by {@link CdsTraining} and a fake WireGuard backend.
  */
 final class AgentCdsTraining {
     /** Packages in the agent JAR whose classes are loaded only with a real WireGuard backend. */
@@ -121,7 +121,7 @@ final class AgentCdsTraining {
      * with all other nodes as peers.
      */
     private static final class FakeBackend implements WireGuardBackend {
-        /** Counts down for the initial configuration and for the one that adds a peer. */
+        /** A latch that opens once the agent has applied its initial configuration and one that adds a peer. */
         private final CountDownLatch configured = new CountDownLatch(2);
 
         private int maxPeers = -1;

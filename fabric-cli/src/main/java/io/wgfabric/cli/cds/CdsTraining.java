@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
- * Class data sharing (CDS) training run that exercises manager, agent and CLI startup so that the JVM can archive the
- * loaded classes. It uses only the loopback interface, creates no tunnels and leaves no files behind.
+ * Exercises manager, agent and CLI startup, so that the JVM can archive classes for class data sharing (CDS). It uses
+ * only the loopback interface, creates no tunnels and leaves no files behind.
  */
 public final class CdsTraining {
     private static final List<String> MODULES = List.of(

@@ -28,7 +28,11 @@ final class ClockOffsetProbe {
     private final HttpClient client;
     private final InstantSource clock;
 
-    /** @param trust decides which managers are trusted; validity periods are ignored */
+    /**
+     * Creates a probe that compares managers' clocks with the given local clock.
+     *
+     * @param trust decides which managers are trusted; validity periods are ignored
+     */
     ClockOffsetProbe(ClusterTrustManager trust, InstantSource clock) {
         this.clock = clock;
         client = HttpClient.newBuilder()

@@ -22,7 +22,10 @@ final class HostChecks {
 
     static final long LOW_FREE_BYTES = 500L << 20;
 
-    /** A node has two interfaces during key rotation, and each needs an inotify instance. */
+    /**
+     * The number of inotify instances that a node needs: one for each of its two WireGuard interfaces. Both exist
+     * during key rotation.
+     */
     static final int REQUIRED_INOTIFY_INSTANCES = 2;
 
     private static final Set<PosixFilePermission> NON_OWNER_PERMISSIONS =
@@ -38,7 +41,11 @@ final class HostChecks {
     /** The POSIX permissions of a file or directory. */
     record FileMode(Path path, boolean isDirectory, Set<PosixFilePermission> permissions) {}
 
-    /** @param tunnel whether the node has, or will have, a WireGuard interface */
+    /**
+     * Checks that the process has the privileges that the node needs.
+     *
+     * @param tunnel whether the node has, or will have, a WireGuard interface
+     */
     static Finding checkPrivileges(ProcessPrivileges privileges, boolean tunnel) {
         if (!tunnel) {
             return ok("root", "a manager without a tunnel needs no privileges");
@@ -171,7 +178,11 @@ final class HostChecks {
         return List.of(remedy.isEmpty() ? ok("limits", message) : warning("limits", message, "sysctl -w" + remedy));
     }
 
-    /** @param freeBytes the space available to the current user */
+    /**
+     * Checks that a directory has enough free disk space.
+     *
+     * @param freeBytes the space available to the current user
+     */
     static Finding checkDisk(Path directory, long freeBytes) {
         String message = freeBytes / (1 << 20) + " MiB free in " + directory;
         String remedy = "free up disk space or move the directory; a manager stops if it cannot write";

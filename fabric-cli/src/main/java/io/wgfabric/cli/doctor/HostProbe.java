@@ -173,7 +173,11 @@ final class HostProbe {
         }
     }
 
-    /** @return null if ping(8) is not installed */
+    /**
+     * Tests a network path's MTU by pinging with packets that must not be fragmented.
+     *
+     * @return null if ping(8) is not installed
+     */
     static @Nullable MtuProbeResult probeMtu(UnderlayPath path) {
         int headers = path.ipv6() ? IPV6_ICMP_HEADER_BYTES : IPV4_ICMP_HEADER_BYTES;
         String large = ping(path.destination(), path.maxPacketSize() - headers);
@@ -197,7 +201,11 @@ final class HostProbe {
         return matcher.find() ? Integer.parseInt(matcher.group(1)) : 0;
     }
 
-    /** @return the output of ping(8), or null if it is not installed */
+    /**
+     * Sends one ping of the given size with fragmentation prohibited.
+     *
+     * @return the output of ping(8), or null if it is not installed
+     */
     private static @Nullable String ping(String destination, int bytes) {
         return run("ping", "-n", "-c", "1", "-W", "1", "-M", "do", "-s", String.valueOf(bytes), destination);
     }

@@ -22,13 +22,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Diagnostic checks of the managers' responses, individually and against each other. All methods are pure functions.
+ * Diagnostic checks that examine each manager's reported status and compare the managers with each other. All methods
+ * are pure functions.
  */
 final class ManagerChecks {
-    /** The clock skew at which a token may be rejected too early. */
+    /** The clock skew that triggers a warning, because a join token may then be rejected too early. */
     static final Duration CLOCK_SKEW_WARNING = Duration.ofSeconds(30);
 
-    /** The clock skew at which a new certificate is not yet valid. */
+    /** The maximum tolerated clock skew, beyond which a newly issued certificate appears not yet valid. */
     static final Duration CLOCK_SKEW_LIMIT = Duration.ofMinutes(5);
 
     private static final String STATE_CHECK = "state";
@@ -64,7 +65,7 @@ final class ManagerChecks {
             return status == null ? "" : Objects.requireNonNullElse(status.digest(), "");
         }
 
-        /** Returns the state version at which the digest was computed. */
+        /** Returns the version of the replicated state for which the manager reported its state hash. */
         StateVersion digestVersion() {
             return status == null || status.digestRevision() == null
                     ? stateVersion()
@@ -72,7 +73,10 @@ final class ManagerChecks {
         }
     }
 
-    /** An epoch and a revision. The greater version is newer. */
+    /**
+     * A version of the replicated state: the epoch (disaster recovery counter) and the revision within it. The greater
+     * version is newer.
+     */
     record StateVersion(long epoch, long revision) implements Comparable<StateVersion> {
         @Override
         public int compareTo(StateVersion other) {
@@ -139,7 +143,7 @@ final class ManagerChecks {
                         "sync both with NTP; certificates are rejected at a skew of 5 minutes or more");
     }
 
-    /** Checks the managers' clocks against each other and against the cluster time. */
+    /** Compares the managers' clocks with each other and with the time recorded in the replicated state. */
     static List<Finding> checkClusterTime(List<ManagerReport> reports) {
         List<Finding> findings = new ArrayList<>();
         Duration clusterLead = Duration.ZERO;

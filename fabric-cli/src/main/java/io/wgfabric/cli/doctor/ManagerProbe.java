@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Queries all known managers in parallel. */
 final class ManagerProbe {
-    /** How often the statuses are read while waiting for all managers to report the same revision. */
+    /** The maximum number of times to query the managers while waiting for all to report the same revision. */
     private static final int MAX_READS = 3;
 
-    /** The limit on managers queried in addition to the known ones. A cluster has fewer. */
+    /** The maximum number of newly discovered managers to query in addition to the known ones. A cluster has fewer. */
     private static final int MAX_DISCOVERED = 32;
 
     private static final int PARALLELISM = 8;
@@ -31,7 +31,11 @@ final class ManagerProbe {
     private final ControlClient client;
     private final ClockOffsetProbe clockProbe;
 
-    /** @param trust decides which managers the client trusts */
+    /**
+     * Creates a probe that queries managers through the given client.
+     *
+     * @param trust decides which managers the client trusts
+     */
     ManagerProbe(ControlClient client, ClusterTrustManager trust, InstantSource clock) {
         this.client = client;
         clockProbe = new ClockOffsetProbe(trust, clock);

@@ -15,8 +15,8 @@ final class NodeChecks {
     private static final String CERTIFICATE_CHECK = "certificate";
 
     /**
-     * Renewal is overdue when less than a quarter of a certificate's lifetime remains. It normally happens after two
-     * thirds.
+     * The divisor of a certificate's lifetime that gives the remaining time at which renewal is overdue. It normally
+     * happens after two thirds.
      */
     private static final int OVERDUE_DIVISOR = 4;
 
@@ -67,6 +67,8 @@ final class NodeChecks {
     record MtuProbeResult(boolean smallReplied, boolean largeReplied, int reportedMtu) {}
 
     /**
+     * Checks that the node's certificate is valid and not overdue for renewal.
+     *
      * @param clockOffset the offset of the managers' clocks from the local clock; null if unknown
      * @param startCommand the command that starts the node, which renews the certificate
      */
@@ -132,7 +134,11 @@ final class NodeChecks {
                         "start that manager or open the port");
     }
 
-    /** @param startCommand the command that starts the agent */
+    /**
+     * Checks that the WireGuard interface exists and is bound to its UDP port.
+     *
+     * @param startCommand the command that starts the agent
+     */
     static Finding checkInterface(InterfaceState state, String startCommand) {
         String port = state.port() + "/udp";
         if (state.exists() && state.bound()) {
@@ -152,7 +158,11 @@ final class NodeChecks {
                 "start the node: " + startCommand);
     }
 
-    /** @param routingError the error if traffic to other nodes bypasses the WireGuard interface; otherwise null */
+    /**
+     * Checks that traffic to other nodes is routed through the WireGuard interface.
+     *
+     * @param routingError the error if traffic to other nodes bypasses the WireGuard interface; otherwise null
+     */
     static Finding checkRouting(String interfaceName, @Nullable String routingError) {
         return routingError == null
                 ? ok("way", "traffic to other nodes is routed through " + interfaceName)
@@ -179,7 +189,11 @@ final class NodeChecks {
                 : ok("port", port + " is available");
     }
 
-    /** @param probe null if no probe was sent */
+    /**
+     * Checks that encapsulated WireGuard packets fit the MTU of the underlay path.
+     *
+     * @param probe null if no probe was sent
+     */
     static Finding checkMtu(UnderlayPath path, @Nullable MtuProbeResult probe) {
         String name = path.interfaceName();
         if (path.maxPacketSize() > path.linkMtu()) {

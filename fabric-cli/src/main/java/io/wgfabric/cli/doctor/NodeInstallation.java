@@ -21,7 +21,11 @@ import org.jspecify.annotations.Nullable;
 record NodeInstallation(
         Path dataDir, @Nullable NodeStore node, @Nullable ServerSettings settings) {
 
-    /** @throws IOException if the directory cannot be read; the message suggests a fix */
+    /**
+     * Reads the node identity and manager settings, if any, from a data directory.
+     *
+     * @throws IOException if the directory cannot be read; the message suggests a fix
+     */
     static NodeInstallation load(Path dataDir) throws IOException {
         if (Files.isDirectory(dataDir) && !Files.isExecutable(dataDir)) {
             throw new IOException("permission denied for " + dataDir + "; run as root or as its owner");

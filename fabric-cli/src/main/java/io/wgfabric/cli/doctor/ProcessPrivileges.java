@@ -11,7 +11,11 @@ import java.util.Optional;
 record ProcessPrivileges(long uid, boolean netAdmin) {
     private static final int CAP_NET_ADMIN_BIT = 12;
 
-    /** @param status the contents of {@code /proc/self/status}; see proc_pid_status(5) */
+    /**
+     * Parses the privileges from a process's status file.
+     *
+     * @param status the contents of {@code /proc/self/status}; see proc_pid_status(5)
+     */
     static ProcessPrivileges parse(String status) {
         // The line lists the real, effective, saved and file system user IDs.
         long uid = field(status, "Uid:")

@@ -12,10 +12,16 @@ import org.jspecify.annotations.Nullable;
 
 /** Configures logging to standard error, one line per record. Libraries log only warnings and errors. */
 public final class ConsoleLogging {
-    /** Held strongly, because an unreferenced logger is garbage-collected along with its level. */
+    /**
+     * The parent logger of this project. It is held strongly, because an unreferenced logger is garbage-collected along
+     * with its level.
+     */
     private static final Logger FABRIC_LOGGER = Logger.getLogger("io.wgfabric");
 
-    /** Javalin would log a warning for every client error; metrics count those instead. */
+    /**
+     * Javalin's logger, held so that its warnings about client errors can be suppressed. Metrics count those errors
+     * instead.
+     */
     private static final Logger JAVALIN_LOGGER = Logger.getLogger("io.javalin");
 
     private static final ConsoleHandler CONSOLE = new ConsoleHandler();
@@ -25,7 +31,11 @@ public final class ConsoleLogging {
 
     private ConsoleLogging() {}
 
-    /** @param level the level for this project's loggers */
+    /**
+     * Sends all log records to standard error as text.
+     *
+     * @param level the level for this project's loggers
+     */
     public static void configure(Level level, boolean stackTraces) {
         Logger root = Logger.getLogger("");
         for (Handler handler : root.getHandlers()) {

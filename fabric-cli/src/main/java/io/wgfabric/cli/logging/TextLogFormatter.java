@@ -15,7 +15,11 @@ import java.util.logging.LogRecord;
 final class TextLogFormatter extends Formatter {
     private final boolean stackTraces;
 
-    /** @param stackTraces whether to append stack traces on separate lines */
+    /**
+     * Creates a formatter.
+     *
+     * @param stackTraces whether to append stack traces on separate lines
+     */
     TextLogFormatter(boolean stackTraces) {
         this.stackTraces = stackTraces;
     }

@@ -25,7 +25,11 @@ public final class ConfirmationPrompt {
         return yes;
     }
 
-    /** @throws IOException if the user was prompted and did not confirm */
+    /**
+     * Prompts the user to confirm, unless {@code --yes} was given or the terminal is not interactive.
+     *
+     * @throws IOException if the user was prompted and did not confirm
+     */
     public void require(String question) throws IOException {
         Terminal terminal = Terminal.current();
         if (yes || !terminal.isInteractive()) {

@@ -35,7 +35,11 @@ public final class OutputPrinter {
         }
     }
 
-    /** @param table supplies the human-readable text; called only if it is printed */
+    /**
+     * Prints a JSON value in the selected output format.
+     *
+     * @param table supplies the human-readable text; called only if it is printed
+     */
     public void print(JsonNode value, Supplier<String> table) {
         PrintWriter out = out();
         out.print(render(value, table));

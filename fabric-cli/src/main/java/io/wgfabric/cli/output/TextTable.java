@@ -33,6 +33,8 @@ public final class TextTable {
     }
 
     /**
+     * Appends a row to the table.
+     *
      * @param cells the values, rendered as strings; a {@link AnsiColor.ColoredText} is colored if colors are enabled
      */
     public void row(Object... cells) {

@@ -28,7 +28,11 @@ public final class TimeFormat {
         }
     }
 
-    /** @throws IllegalArgumentException if the text is not a duration such as {@code 90s} or {@code 7d} */
+    /**
+     * Parses a duration that consists of a number and a unit.
+     *
+     * @throws IllegalArgumentException if the text is not a duration such as {@code 90s} or {@code 7d}
+     */
     public static Duration parseDuration(String text) {
         Matcher matcher = DURATION_PATTERN.matcher(text);
         if (!matcher.matches()) {

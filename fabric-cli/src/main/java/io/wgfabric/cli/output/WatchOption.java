@@ -18,13 +18,16 @@ import tools.jackson.databind.node.ObjectNode;
 public final class WatchOption {
     private static final long POLL_INTERVAL_MILLIS = 2_000;
 
-    /** Consecutive failed requests after which watching gives up. Each takes 6 s plus an increasing backoff. */
+    /**
+     * The number of consecutive failed requests after which {@code --watch} gives up. Each takes 6 s plus an increasing
+     * backoff.
+     */
     private static final int MAX_CONSECUTIVE_FAILURES = 10;
 
     /** Fields that change constantly and are ignored when responses are compared. */
     private static final List<String> VOLATILE_FIELDS = List.of("lastSeen", "traffic", "raft", "cause");
 
-    /** Clears the screen and moves the cursor to the top left (ECMA-48). */
+    /** The escape sequence that clears the screen and moves the cursor to the top left (ECMA-48). */
     private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J\u001b[3J";
 
     @Option(

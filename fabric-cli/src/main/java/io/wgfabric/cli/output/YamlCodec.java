@@ -51,7 +51,11 @@ public final class YamlCodec {
         }
     }
 
-    /** @throws IllegalArgumentException if the tree does not match the type; the message gives the location */
+    /**
+     * Converts a parsed YAML tree to the given type.
+     *
+     * @throws IllegalArgumentException if the tree does not match the type; the message gives the location
+     */
     public static <T> T convert(JsonNode tree, Class<T> type, Path file) {
         try {
             return Json.mapper().treeToValue(tree, type);

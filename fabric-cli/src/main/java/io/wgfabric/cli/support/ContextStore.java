@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Stores named operator credential files and the name of the current context. The files and directories are accessible
- * only to their owner.
+ * Stores the CLI's contexts (named operator credential files) and which one is selected. The files and directories are
+ * accessible only to their owner.
  */
 public final class ContextStore {
     private static final String NAME_PATTERN = "[a-z0-9][a-z0-9._-]{0,63}";
@@ -24,7 +24,11 @@ public final class ContextStore {
     private final Path directory;
     private final Path currentNameFile;
 
-    /** @param home the configuration directory, which need not exist yet */
+    /**
+     * Creates a store in the given configuration directory.
+     *
+     * @param home the configuration directory, which need not exist yet
+     */
     ContextStore(Path home) {
         directory = home.resolve("contexts");
         currentNameFile = home.resolve("current-context");

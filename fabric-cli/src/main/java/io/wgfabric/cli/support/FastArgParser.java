@@ -14,7 +14,11 @@ public final class FastArgParser {
     private final Map<String, String> options = new HashMap<>();
     private final Map<String, String> environment;
 
-    /** @throws IllegalArgumentException if the arguments have any other form */
+    /**
+     * Parses arguments of the form {@code --name VALUE} or {@code --name=VALUE}.
+     *
+     * @throws IllegalArgumentException if the arguments have any other form
+     */
     public FastArgParser(List<String> args, Map<String, String> environment) {
         this.environment = environment;
         for (Iterator<String> iterator = args.iterator(); iterator.hasNext(); ) {

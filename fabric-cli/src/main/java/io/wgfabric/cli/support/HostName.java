@@ -9,7 +9,10 @@ import java.util.Locale;
 
 /** Derives a node name from the hostname. */
 public final class HostName {
-    /** Preferred on Linux, because Java's own lookup must resolve the hostname, which may fail on a new host. */
+    /**
+     * The file from which the hostname is read on Linux. Java's own lookup must resolve the hostname, which may fail on
+     * a new host.
+     */
     private static final Path HOSTNAME_FILE = Path.of("/proc/sys/kernel/hostname");
 
     private HostName() {}

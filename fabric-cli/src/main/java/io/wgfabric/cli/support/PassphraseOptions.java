@@ -16,7 +16,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Reads the sealing key's passphrase from a file, the environment or a terminal prompt, but never from an argument. */
+/**
+ * Reads the passphrase of a manager's key file from a file, the environment or a terminal prompt. It is never taken
+ * from an argument.
+ */
 public final class PassphraseOptions implements PassphraseProvider {
     private static final String ENV_VARIABLE = "FABRIC_PASSPHRASE";
 

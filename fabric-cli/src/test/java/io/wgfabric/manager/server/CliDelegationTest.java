@@ -22,16 +22,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that CLI commands on a manager's host are delegated to the manager process, with no visible effect but speed.
- */
+/** Tests that CLI commands on a manager's host run inside the manager process and behave the same. */
 @Timeout(180)
 @SuppressWarnings("NullAway.Init")
 @Tag("integration")
 class CliDelegationTest {
     /**
-     * The class limit for a delegated command. A minimal JVM loads about 450 classes, a local command ten times as
-     * many.
+     * The maximum number of classes that the CLI's JVM may load when the manager process runs the command. A minimal
+     * JVM loads about 450 classes, a local command ten times as many.
      */
     private static final int MAX_LOADED_CLASSES = Runtime.version().feature() == 17 ? 1_000 : 1_150;
 

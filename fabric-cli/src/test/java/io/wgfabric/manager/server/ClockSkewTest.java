@@ -195,7 +195,10 @@ class ClockSkewTest {
         }
     }
 
-    /** If two clocks disagree, either could be wrong, so a certificate that is valid under both is kept. */
+    /**
+     * Verifies that a certificate that is valid under two disagreeing clocks is not renewed. Either clock could be
+     * wrong.
+     */
     @Test
     void doesNotRenewValidCertificateWithoutClockMajority() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
@@ -236,7 +239,8 @@ class ClockSkewTest {
     }
 
     /**
-     * A single manager has no other clock to compare with, but wrong cluster time can still be detected and corrected.
+     * Verifies that {@code fabric time set} corrects a wrong cluster-wide time. A single manager has no other clock to
+     * compare with, but the error can still be detected.
      */
     @Test
     void timeSetCommandCorrectsClusterTime() throws Exception {

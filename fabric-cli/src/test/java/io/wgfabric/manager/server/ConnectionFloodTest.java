@@ -30,8 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Tests that a manager with the default heap size survives a flood of unauthenticated connections, each of which sends
- * a request to a public endpoint, without running out of memory.
+ * Tests that a flood of unauthenticated connections does not exhaust a manager's default heap. Each connection sends a
+ * request to a public endpoint.
  */
 @Tag("integration")
 class ConnectionFloodTest {

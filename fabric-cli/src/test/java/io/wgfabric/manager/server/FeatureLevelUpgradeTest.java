@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** Tests rolling upgrades of managers, and that a manager whose version is too old reports it and stays out. */
+/** Tests rolling upgrades of managers, and that an outdated manager reports an error instead of taking part. */
 @Timeout(120)
 @Tag("integration")
 class FeatureLevelUpgradeTest {
@@ -68,7 +68,7 @@ class FeatureLevelUpgradeTest {
         return server.fabric().view().cluster().map(Cluster::level).orElseThrow();
     }
 
-    /** Waits until the manager has reconnected and published its new feature level. */
+    /** Waits until an upgraded manager has reconnected and announced the features that it now supports. */
     private static void awaitUpgraded(FabricServer server) {
         await().until(() -> server.fabric().log().status().connected().size() == 3);
         // Wait longer than the command timeout, after which the manager resubmits its feature level.
@@ -121,7 +121,7 @@ class FeatureLevelUpgradeTest {
         assertTrue(String.valueOf(tooOld.getMessage()).contains("software is too old"), tooOld.getMessage());
     }
 
-    /** Submits a command that requires feature level 2. */
+    /** Rotates the cluster's secret encryption key, a command that managers below feature level 2 do not support. */
     private void rotateSealingKey() throws IOException {
         ManagerClients.forDataDirectory(cluster.dataDirectory("m1"))
                 .call("POST", "/v1/sealing-key/rotate", null, Void.class);

@@ -198,7 +198,10 @@ final class ManagerAddressChangeTest {
         moved.close();
     }
 
-    /** Uses a separate process, because a custom hosts file can be set only at JVM startup. */
+    /**
+     * Verifies that a manager waits for its hostname to resolve and follows later DNS changes. It uses a separate
+     * process, because a custom hosts file can be set only at JVM startup.
+     */
     @Test
     void waitsForHostNameAndFollowsDnsChanges() throws Exception {
         try (ManagerProcess manager = new ManagerProcess(root, "m1")) {

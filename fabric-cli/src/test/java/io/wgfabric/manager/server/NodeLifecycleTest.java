@@ -128,7 +128,10 @@ class NodeLifecycleTest {
                         .asString());
     }
 
-    /** A stolen machine must not be able to rejoin with its old token. */
+    /**
+     * Verifies that removing a node revokes its join token, unless the operator chooses to keep the token. A stolen
+     * machine must not be able to rejoin with its old token.
+     */
     @Test
     void removalRevokesJoinTokenUnlessKept() throws Exception {
         JsonNode token = json("token", "create", "--role", "peer", "--uses", "5");

@@ -40,7 +40,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** Tests storage, passphrase protection and rotation of the sealing key with running, offline and crashed managers. */
+/**
+ * Tests storage, passphrase protection and rotation of the key that encrypts the cluster's secrets. It covers running,
+ * offline and crashed managers.
+ */
 @Timeout(180)
 @Tag("integration")
 class SealingKeyTest {
@@ -93,7 +96,7 @@ class SealingKeyTest {
                 == managers);
     }
 
-    /** Returns whether the key in a manager's file unseals all current secrets. */
+    /** Returns whether the key in a manager's key file decrypts all current cluster secrets. */
     private boolean hasCurrentKey(String name, FabricServer server) throws IOException {
         return SealingKeyRotation.unsealsAll(view(server), readKey(name));
     }

@@ -164,8 +164,8 @@ class SecretLeakTest {
     }
 
     /**
-     * Returns the expected findings: only the marker in each output. A token or session appears only in the response
-     * that creates it.
+     * Returns what the scan should find in each output: only the deliberately planted marker string. A token or session
+     * appears only in the response that creates it.
      */
     private static Map<String, Set<String>> expectedFindings(Set<String> outputs) {
         Map<String, Set<String>> expected = new TreeMap<>();
@@ -191,7 +191,10 @@ class SecretLeakTest {
         return expected;
     }
 
-    /** Registers a token's signature. The claims are not secret, because they are useless without it. */
+    /**
+     * Registers a token's signature with the scanner as a secret to search for. The claims are not secret, because they
+     * are useless without it.
+     */
     private void registerToken(String name, String token) {
         scanner.register(name, token.substring(token.lastIndexOf('.') + 1));
         assertEquals(Set.of(name), scanner.scan("x" + token + "y"));
@@ -216,7 +219,7 @@ class SecretLeakTest {
         assertTrue(scanner.names().containsAll(List.of("authority-key", "token-key", "config-key", "preshared-key-1")));
     }
 
-    /** Enables PSKs and fetches one as the peer. */
+    /** Enables pre-shared keys and fetches one with the peer's credentials. */
     private void enablePresharedKeys(FabricServer server) throws Exception {
         String admin = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
                 .credential();
@@ -405,7 +408,10 @@ class SecretLeakTest {
         assertEquals(expected, findings);
     }
 
-    /** The world-readable process list must contain no secret. The environment, which only the owner can read, does. */
+    /**
+     * Verifies that no secret appears in the world-readable process list. The environment, which only the owner can
+     * read, does.
+     */
     @Test
     @Tag("integration")
     void processListContainsNoSecrets() throws Exception {

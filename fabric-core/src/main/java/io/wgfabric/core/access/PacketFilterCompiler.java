@@ -19,7 +19,7 @@ public final class PacketFilterCompiler {
     private final Collection<FlowEndpoint> nodes;
     private final List<Prefix> pools;
 
-    /** The resolved sources by rule index. An element is null until it is first needed. */
+    /** The source prefixes of each access rule, cached by rule index. An element is null until it is first needed. */
     private final List<@Nullable List<Prefix>> sourceCache = new ArrayList<>();
 
     /**

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Evaluates an access policy against a fixed set of nodes. Immutable. */
 public final class PolicyEvaluator {
-    /** The maximum number of node classes to compare pairwise. More would take seconds. */
+    /**
+     * The maximum number of groups of equivalent nodes that are compared pairwise to assess a policy change. More would
+     * take seconds.
+     */
     private static final int MAX_NODE_CLASSES = 2_000;
 
     private static final List<PortRange> ALL_PORTS =
@@ -90,7 +93,7 @@ public final class PolicyEvaluator {
         return ports == null ? List.of() : ports;
     }
 
-    /** Returns the endpoints that a selector matches, substituting a placeholder where no such node exists yet. */
+    /** Returns the flow endpoints that a selector matches, or a placeholder if no matching node exists yet. */
     private List<FlowEndpoint> resolve(Selector selector) {
         List<FlowEndpoint> endpoints = new ArrayList<>();
         for (Selector member : policy.expandGroups(List.of(selector))) {
@@ -158,8 +161,8 @@ public final class PolicyEvaluator {
             BitSet newSourceRules, BitSet newTargetRules, BitSet oldSourceRules, BitSet oldTargetRules) {}
 
     /**
-     * Returns the effect of replacing the previous policy with this one, or null if there are too many node classes to
-     * compare.
+     * Returns how connectivity changes if this policy replaces the previous one, or null if too costly to compute. That
+     * is the case if there are too many node classes to compare.
      *
      * @param previous the previous policy; null if all traffic was allowed
      */

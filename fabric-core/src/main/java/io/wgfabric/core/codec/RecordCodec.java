@@ -35,8 +35,8 @@ import tools.jackson.core.util.JsonParserDelegate;
 import tools.jackson.databind.DeserializationFeature;
 
 /**
- * Reads and writes records in the same format as {@link Json}, but without Jackson data binding, whose classes an agent
- * would otherwise load for a dozen records. Unsupported types fall back to {@link Json}.
+ * Reads and writes Java records as JSON without Jackson data binding, so that an agent loads fewer classes. The format
+ * is the same as that of {@link Json}. Unsupported types fall back to {@link Json}.
  *
  * <p>Parsing is stricter than data binding: it rejects strings or fractions for integers, enum ordinals and duplicate
  * fields.
@@ -45,7 +45,8 @@ public final class RecordCodec {
     private static final int MAX_DEPTH = 32;
 
     /**
-     * The maximum string length. A signed netmap is a single string; network readers limit the body size themselves.
+     * The maximum length of a string in parsed JSON. A signed netmap is a single string; network readers limit the body
+     * size themselves.
      */
     private static final int MAX_STRING_LENGTH = 64 << 20;
 
@@ -90,7 +91,11 @@ public final class RecordCodec {
         var unused = TypeAdapter.of(type);
     }
 
-    /** @throws JacksonException if the JSON is not a valid value of the type */
+    /**
+     * Parses JSON bytes as a value of the given type.
+     *
+     * @throws JacksonException if the JSON is not a valid value of the type
+     */
     public static <T> T read(byte[] json, Class<T> type) {
         TypeAdapter adapter = TypeAdapter.of(type);
         if (adapter == null) {
@@ -101,7 +106,11 @@ public final class RecordCodec {
         }
     }
 
-    /** @throws JacksonException if the JSON is not a valid value of the type */
+    /**
+     * Parses a JSON string as a value of the given type.
+     *
+     * @throws JacksonException if the JSON is not a valid value of the type
+     */
     public static <T> T read(String json, Class<T> type) {
         TypeAdapter adapter = TypeAdapter.of(type);
         if (adapter == null) {
@@ -112,7 +121,7 @@ public final class RecordCodec {
         }
     }
 
-    /** Marks a parser for which unknown fields are ignored. */
+    /** A JSON parser wrapper that tells the type adapters to ignore unknown fields. */
     static final class LenientParser extends JsonParserDelegate {
         LenientParser(JsonParser parser) {
             super(parser);

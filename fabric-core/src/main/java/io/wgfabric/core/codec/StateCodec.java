@@ -30,7 +30,11 @@ public final class StateCodec {
         return Json.mapper().writeValueAsBytes(envelope);
     }
 
-    /** @throws CodecException if this version cannot decode the envelope, in which case the replica must halt */
+    /**
+     * Decodes a command and its metadata from a Raft log entry.
+     *
+     * @throws CodecException if this version cannot decode the envelope, in which case the replica must halt
+     */
     public static CommandEnvelope decodeEnvelope(byte[] bytes) {
         return decode(bytes, CommandEnvelope.class, envelope -> envelope);
     }
@@ -39,7 +43,11 @@ public final class StateCodec {
         return Json.mapper().writerFor(Outcome.class).writeValueAsBytes(outcome);
     }
 
-    /** @throws CodecException if the bytes are not a valid outcome */
+    /**
+     * Decodes the outcome of a command.
+     *
+     * @throws CodecException if the bytes are not a valid outcome
+     */
     public static Outcome decodeOutcome(byte[] bytes) {
         return decode(bytes, Outcome.class, outcome -> outcome);
     }
@@ -48,7 +56,11 @@ public final class StateCodec {
         return Json.mapper().writeValueAsBytes(StateSnapshot.of(state));
     }
 
-    /** @throws CodecException if the bytes are not a valid snapshot */
+    /**
+     * Decodes the replicated state from a snapshot.
+     *
+     * @throws CodecException if the bytes are not a valid snapshot
+     */
     public static FabricState decodeState(byte[] bytes) {
         return decode(bytes, StateSnapshot.class, StateSnapshot::toState);
     }
@@ -58,10 +70,7 @@ public final class StateCodec {
         return Bytes.sha256(encode(state));
     }
 
-    /**
-     * Returns a hash of the actor and command, which distinguishes a retry from a different command with the same
-     * request ID.
-     */
+    /** Returns a hash of a command and its submitter, to tell a retry from a reuse of the request ID. */
     public static Bytes fingerprint(CommandEnvelope envelope) {
         Actor actor = envelope.actor();
         return Bytes.sha256(
@@ -69,7 +78,11 @@ public final class StateCodec {
                 Json.mapper().writerFor(Command.class).writeValueAsBytes(envelope.command()));
     }
 
-    /** @param converter converts the parsed value; any exception it throws means that the input is inconsistent */
+    /**
+     * Parses JSON bytes as the given type and converts the result.
+     *
+     * @param converter converts the parsed value; any exception it throws means that the input is inconsistent
+     */
     private static <V, T> T decode(byte[] bytes, Class<V> type, Function<V, T> converter) {
         DECODE_COUNT.increment();
         try {

@@ -81,7 +81,11 @@ record StateSnapshot(
         }
     }
 
-    /** @param token the token for which the address is reserved; null if the address was released */
+    /**
+     * An address that cannot be allocated until a given time.
+     *
+     * @param token the token for which the address is reserved; null if the address was released
+     */
     record CooldownAddress(
             Address address, Instant until, @Nullable TokenId token) {}
 

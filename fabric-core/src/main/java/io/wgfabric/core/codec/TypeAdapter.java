@@ -35,6 +35,8 @@ abstract class TypeAdapter {
     private static final Map<Type, @Nullable TypeAdapter> CACHE = new HashMap<>();
 
     /**
+     * Reads one value from a JSON parser.
+     *
      * @param in a parser positioned at the value's first token; it is left at the last
      * @throws JacksonException if the JSON is not a valid value of this type
      */
@@ -253,6 +255,8 @@ abstract class TypeAdapter {
         private final @Nullable Class<?> arrayComponentType;
 
         /**
+         * Creates an adapter for a collection or array whose elements use the given adapter.
+         *
          * @param collectionFactory creates the collection; null for a list or array
          * @param arrayComponentType the element type of an array; otherwise null
          */

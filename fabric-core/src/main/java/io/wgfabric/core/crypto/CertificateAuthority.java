@@ -76,7 +76,11 @@ public final class CertificateAuthority {
         this(certificate, key, NODE_CERT_LIFETIME);
     }
 
-    /** @param nodeCertLifetime the lifetime of node certificates, in whole seconds */
+    /**
+     * Creates a CA from its certificate and private key.
+     *
+     * @param nodeCertLifetime the lifetime of node certificates, in whole seconds
+     */
     public CertificateAuthority(X509Certificate certificate, PrivateKey key, Duration nodeCertLifetime) {
         this.certificate = certificate;
         this.key = key;
@@ -92,8 +96,8 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Cross-certifies the next CA's key under the shared subject name, until this CA's certificate expires ("new with
-     * old", RFC 4210 section 4.4.1).
+     * Issues a certificate for the next CA's key, so that nodes that trust this CA also trust its successor. It has the
+     * shared subject name and is valid until this CA's certificate expires ("new with old", RFC 4210 section 4.4.1).
      */
     public X509Certificate crossCertify(PublicKey next, Instant now) {
         X500Name name =
@@ -101,7 +105,11 @@ public final class CertificateAuthority {
         return buildCaCertificate(name, next, certificate.getNotAfter(), key, certificate.getPublicKey(), now);
     }
 
-    /** @param issuer the signer's public key; null for a self-signed certificate */
+    /**
+     * Builds and signs a CA certificate.
+     *
+     * @param issuer the signer's public key; null for a self-signed certificate
+     */
     private static X509Certificate buildCaCertificate(
             X500Name name,
             PublicKey subject,
@@ -195,8 +203,8 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Returns the key generation in a netmap signer certificate, or empty if it is not one for this cluster. The caller
-     * must have verified the issuer.
+     * Returns the signing key version (generation) in a netmap signer's certificate. The result is empty if the
+     * certificate is not a netmap signer certificate of this cluster. The caller must have verified the issuer.
      */
     public static OptionalInt netmapSignerGeneration(X509Certificate certificate, ClusterId cluster) {
         List<String> uris = Certificates.uris(certificate);

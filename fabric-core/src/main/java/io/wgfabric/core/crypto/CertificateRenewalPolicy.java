@@ -13,7 +13,7 @@ public final class CertificateRenewalPolicy {
     /** How long an expired certificate can still be used to request a new one, and for nothing else. */
     public static final Duration GRACE_PERIOD = Duration.ofDays(30);
 
-    /** After a CA rotation, nodes replace their certificates within the certificate lifetime divided by this value. */
+    /** The divisor of a certificate's lifetime that gives the time allowed to replace it after a CA rotation. */
     private static final long REISSUE_WINDOW_DIVISOR = 2_880;
 
     private static final Duration MAX_REISSUE_WINDOW = Duration.ofSeconds(30);

@@ -23,7 +23,11 @@ public final class Certificates {
 
     private Certificates() {}
 
-    /** @throws CryptoException if the bytes are not a DER-encoded X.509 certificate */
+    /**
+     * Decodes a DER-encoded X.509 certificate.
+     *
+     * @throws CryptoException if the bytes are not a DER-encoded X.509 certificate
+     */
     public static X509Certificate decode(Bytes der) {
         if (der.length() > MAX_BYTES) {
             throw new CryptoException("certificate must be at most " + MAX_BYTES + " bytes");

@@ -37,6 +37,8 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
     }
 
     /**
+     * Creates a trust manager whose trusted CAs and nodes can change over time.
+     *
      * @param trustBundle supplies the current trust bundle; called for each handshake
      * @param identityFilter selects the nodes to trust; called for each handshake
      */
@@ -98,7 +100,11 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
         return identity;
     }
 
-    /** @throws CertificateException if the certificate has expired or is not yet valid */
+    /**
+     * Checks that a certificate is within its validity period.
+     *
+     * @throws CertificateException if the certificate has expired or is not yet valid
+     */
     public void requireValid(X509Certificate certificate) throws CertificateException {
         Instant now = clock.instant();
         Instant notAfter = certificate.getNotAfter().toInstant();

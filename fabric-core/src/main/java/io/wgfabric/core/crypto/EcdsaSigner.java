@@ -20,7 +20,11 @@ final class EcdsaSigner implements ContentSigner {
     private final ByteArrayOutputStream content = new ByteArrayOutputStream();
     private final Signature signature;
 
-    /** @param signature an unused {@link Signatures#ECDSA} instance */
+    /**
+     * Creates a signer for the given private key.
+     *
+     * @param signature an unused {@link Signatures#ECDSA} instance
+     */
     EcdsaSigner(Signature signature, PrivateKey key) throws InvalidKeyException {
         this.signature = signature;
         signature.initSign(key);

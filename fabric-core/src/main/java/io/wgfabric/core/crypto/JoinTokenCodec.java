@@ -40,7 +40,11 @@ public final class JoinTokenCodec {
         this(cluster, signingKey, List.of(verifyingKey));
     }
 
-    /** @param verifyingKeys the trusted public keys, the most frequently used first */
+    /**
+     * Creates a codec for the join tokens of one cluster.
+     *
+     * @param verifyingKeys the trusted public keys, the most frequently used first
+     */
     public JoinTokenCodec(ClusterId cluster, PrivateKey signingKey, List<PublicKey> verifyingKeys) {
         this.cluster = cluster;
         this.signingKey = signingKey;

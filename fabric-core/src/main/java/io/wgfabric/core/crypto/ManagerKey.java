@@ -10,9 +10,9 @@ import org.bouncycastle.crypto.hpke.HPKE;
 import org.bouncycastle.crypto.hpke.HPKEContextWithEncapsulation;
 
 /**
- * A manager's key pair for receiving wrapped secrets, using HPKE (RFC 9180) in base mode with DHKEM(P-256,
- * HKDF-SHA256), HKDF-SHA256 and AES-256-GCM. Base mode does not authenticate the sender; the log does, by accepting
- * wrapped keys only from actors that may rotate them. Not used for signing or TLS. Thread-safe.
+ * The key pair with which secrets are encrypted (wrapped) for one manager. It uses HPKE (RFC 9180) in base mode with
+ * DHKEM(P-256, HKDF-SHA256), HKDF-SHA256 and AES-256-GCM. Base mode does not authenticate the sender; the log does, by
+ * accepting wrapped keys only from actors that may rotate them. Not used for signing or TLS. Thread-safe.
  */
 public final class ManagerKey {
     /** The length of the private key, in bytes. */
@@ -35,6 +35,8 @@ public final class ManagerKey {
     }
 
     /**
+     * Restores a key pair from its private key.
+     *
      * @param secret the output of {@link #secretBytes}
      * @throws CryptoException if it is not a P-256 private key
      */

@@ -28,15 +28,18 @@ public final class PassphraseCipher {
     private static final int KEY_BYTES = 32;
 
     /**
-     * Argon2 parameters for new keys: 64 MiB, 3 passes and 4 lanes, the second recommended option in RFC 9106 section
-     * 4.
+     * The Argon2 memory cost for new keys, in KiB. With 3 passes and 4 lanes, 64 MiB is the second recommended option
+     * in RFC 9106 section 4.
      */
     private static final int MEMORY_KIB = 64 << 10;
 
     private static final int ITERATIONS = 3;
     private static final int PARALLELISM = 4;
 
-    /** Upper bounds on stored Argon2 parameters, so that a corrupt file cannot exhaust the host. */
+    /**
+     * The maximum Argon2 memory cost accepted from a stored file, in KiB. This and the following bounds keep a corrupt
+     * file from exhausting the host.
+     */
     private static final int MAX_MEMORY_KIB = 1 << 20;
 
     private static final int MAX_ITERATIONS = 16;
@@ -46,7 +49,11 @@ public final class PassphraseCipher {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     public record EncryptedSecret(
             byte[] salt, int memoryKib, int iterations, int parallelism, byte[] nonce, byte[] ciphertext) {
-        /** @throws CryptoException if a field is missing or out of range */
+        /**
+         * Checks that all fields are present and within their limits.
+         *
+         * @throws CryptoException if a field is missing or out of range
+         */
         void validate() {
             if (salt == null || nonce == null || ciphertext == null) {
                 throw new CryptoException("key file is corrupt: a field is missing");

@@ -9,8 +9,7 @@ import org.bouncycastle.crypto.generators.HKDFBytesGenerator;
 import org.bouncycastle.crypto.params.HKDFParameters;
 
 /**
- * Derives the WireGuard PSK of a node pair (WireGuard paper, section 5.2) from a cluster secret, using unsalted
- * HKDF-SHA256 (RFC 5869). The HKDF info is this ASCII text, with the lower node ID first:
+ * Derives the WireGuard pre-shared key (PSK) of two nodes from a cluster secret. It uses unsalted HKDF-SHA256 (RFC 5869); see the WireGuard paper, section 5.2. The HKDF info is this ASCII text, with the lower node ID first:
  *
  * <pre>
  * wgfabric pre-shared key 1
@@ -26,13 +25,13 @@ public final class PresharedKeyDerivation {
     /** The length of the cluster secret and of a PSK, in bytes. */
     public static final int BYTES = 32;
 
-    /** A node and its public key on one interface slot. */
+    /** A node and the public key of one of its WireGuard interfaces. */
     public record PeerKey(NodeId node, PublicKey key) {}
 
     private PresharedKeyDerivation() {}
 
     /**
-     * Derives the PSK of a pair; the order of the nodes does not matter. The caller must wipe it.
+     * Derives the PSK that two nodes share; the order of the nodes does not matter. The caller must wipe it.
      *
      * @param secret the cluster's PSK secret
      */

@@ -24,6 +24,8 @@ public final class ReloadableKeyManager extends X509ExtendedKeyManager {
     private volatile List<X509Certificate> chain;
 
     /**
+     * Creates a key manager with a private key and its initial certificate.
+     *
      * @param trustBundle provides the issuer chain, which is sent so that a client with only a CA pin can verify the
      *     certificate
      */
@@ -32,7 +34,11 @@ public final class ReloadableKeyManager extends X509ExtendedKeyManager {
         chain = buildChain(certificate, trustBundle);
     }
 
-    /** @param certificate a new certificate for the same private key */
+    /**
+     * Replaces the certificate that is presented in subsequent TLS handshakes.
+     *
+     * @param certificate a new certificate for the same private key
+     */
     public void replace(X509Certificate certificate, TrustBundle trustBundle) {
         chain = buildChain(certificate, trustBundle);
     }

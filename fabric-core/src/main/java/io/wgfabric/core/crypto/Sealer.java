@@ -13,12 +13,12 @@ import org.bouncycastle.crypto.generators.HKDFBytesGenerator;
 import org.bouncycastle.crypto.params.HKDFParameters;
 
 /**
- * Encrypts the secrets in the replicated state, so that logs, snapshots and backups contain only ciphertext. Uses
- * AES-256-GCM (NIST SP 800-38D) with a random 96-bit nonce. The secret's name is the associated data, which prevents
- * swapping secrets. Thread-safe.
+ * Encrypts (seals) and decrypts the secrets in the replicated state. Logs, snapshots and backups therefore contain only
+ * ciphertext. Uses AES-256-GCM (NIST SP 800-38D) with a random 96-bit nonce. The secret's name is the associated data,
+ * which prevents swapping secrets. Thread-safe.
  */
 public final class Sealer {
-    /** The length of a sealing key, in bytes. */
+    /** The length of the key that encrypts the cluster's secrets (the sealing key), in bytes. */
     public static final int KEY_BYTES = 32;
 
     private static final byte VERSION = 1;
@@ -29,7 +29,11 @@ public final class Sealer {
     private final SecretKeySpec key;
     private final SecureRandom random = new SecureRandom();
 
-    /** @param key the 32-byte sealing key, which is copied */
+    /**
+     * Creates a cipher that encrypts secrets with the given key.
+     *
+     * @param key the 32-byte sealing key, which is copied
+     */
     public Sealer(byte[] key) {
         if (key.length != KEY_BYTES) {
             throw new CryptoException("sealing key must be " + KEY_BYTES + " bytes");
@@ -44,14 +48,14 @@ public final class Sealer {
     }
 
     /**
-     * Returns a sealer with a subkey derived for the given purpose (HKDF, RFC 5869). The subkey reveals nothing about
-     * this key.
+     * Returns a cipher that uses a subkey derived for the given purpose (HKDF, RFC 5869). The subkey reveals nothing
+     * about this key.
      */
     public Sealer derive(String purpose) {
         return new Sealer(hkdf(purpose, KEY_BYTES));
     }
 
-    /** Returns a fingerprint that identifies the sealing key without revealing it. */
+    /** Returns a fingerprint that identifies the encryption key without revealing it. */
     public String fingerprint() {
         return Bytes.of(hkdf("fingerprint", FINGERPRINT_BYTES)).hex();
     }
@@ -77,7 +81,7 @@ public final class Sealer {
     }
 
     /**
-     * Decrypts a sealed secret.
+     * Decrypts a secret that was encrypted with this key.
      *
      * @throws CryptoException if it was sealed with another key or name, or was modified
      */

@@ -42,8 +42,9 @@ public final class Signatures {
     static final String ECDSA = "SHA256withECDSA";
 
     /**
-     * The message size from which a native provider is bypassed, leaving room for a header. Ed25519 needs the entire
-     * message at once, and native providers may limit it to 1 MiB, a netmap of about 2,700 members.
+     * The message size, in bytes, from which Ed25519 operations no longer use a native JCA provider. It leaves room for
+     * a header. Ed25519 needs the entire message at once, and native providers may limit it to 1 MiB, a netmap of about
+     * 2,700 members.
      */
     private static final int NATIVE_LIMIT_BYTES = 900 << 10;
 

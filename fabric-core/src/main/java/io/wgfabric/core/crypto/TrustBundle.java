@@ -79,8 +79,8 @@ public final class TrustBundle {
     }
 
     /**
-     * Returns a bundle of those proposed CAs that this bundle already trusts or has cross-certified. Others are
-     * dropped, so that a netmap signing key cannot introduce a CA.
+     * Returns a new bundle with only those proposed CAs that are already trusted or cross-signed by a trusted CA.
+     * Others are dropped, so that a netmap signing key cannot introduce a CA.
      *
      * @param proposed the proposed CAs, the active one first
      * @throws CryptoException if none of them is trusted
@@ -130,7 +130,7 @@ public final class TrustBundle {
         return ROTATION_ORDER.compare(this, other) > 0;
     }
 
-    /** Returns the generation of the CA that directly issued a certificate, or 0 if that CA is not in this bundle. */
+    /** Returns the version (generation) of the CA that issued a certificate, or 0 if it is not in this bundle. */
     public int generationOf(X509Certificate certificate) {
         TrustAnchor anchor = issuerOf(certificate);
         return anchor == null ? 0 : anchor.generation();

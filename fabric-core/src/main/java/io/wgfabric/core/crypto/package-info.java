@@ -1,4 +1,4 @@
-/** Join tokens, certificates, signatures and sealed secrets. */
+/** Join tokens, certificates, signatures and the encryption of cluster secrets. */
 @NullMarked
 package io.wgfabric.core.crypto;
 

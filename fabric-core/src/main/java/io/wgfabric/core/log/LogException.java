@@ -31,8 +31,8 @@ public final class LogException extends UnavailableException {
     }
 
     /**
-     * Creates the exception for a command that was rejected immediately, and not applied, because no leader has been
-     * known for longer than an election takes.
+     * Creates the exception for a command that was rejected, and not applied, because there is no quorum. It is thrown
+     * immediately if no leader has been known for longer than an election takes.
      */
     public static LogException noQuorum(String message) {
         return new LogException(Outcome.NOT_APPLIED, message, null, true);

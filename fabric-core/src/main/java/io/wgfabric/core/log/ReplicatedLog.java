@@ -34,8 +34,8 @@ public interface ReplicatedLog extends AutoCloseable {
     CompletionStage<byte[]> append(byte[] command, Duration timeout);
 
     /**
-     * Completes once every command acknowledged anywhere before this call has been applied locally, as confirmed by a
-     * quorum in the current term (ReadIndex, Raft dissertation section 6.4). A subsequent read is linearizable.
+     * Waits asynchronously until this member has applied every command acknowledged before this call. A quorum confirms
+     * this in the current term (ReadIndex, Raft dissertation section 6.4). A subsequent read is linearizable.
      */
     CompletionStage<Void> barrier(Duration timeout);
 

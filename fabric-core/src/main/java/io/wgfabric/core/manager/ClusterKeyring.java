@@ -108,18 +108,26 @@ public final class ClusterKeyring {
         Arrays.fill(encoded, (byte) 0);
     }
 
-    /** @throws CryptoException if the sealing key is wrong or the cluster is not bootstrapped */
+    /**
+     * Decrypts the cluster's private keys from the given state, using the default node certificate lifetime.
+     *
+     * @throws CryptoException if the sealing key is wrong or the cluster is not bootstrapped
+     */
     public static ClusterKeyring open(FabricView view, Sealer sealer) {
         return open(view, sealer, CertificateAuthority.NODE_CERT_LIFETIME);
     }
 
-    /** @param nodeCertLifetime the lifetime of node certificates */
+    /**
+     * Decrypts the cluster's private keys from the given state.
+     *
+     * @param nodeCertLifetime the lifetime of node certificates
+     */
     public static ClusterKeyring open(FabricView view, Sealer sealer, Duration nodeCertLifetime) {
         return tracking(() -> view, ignored -> sealer, nodeCertLifetime);
     }
 
     /**
-     * Creates a keyring that unseals the current keys and tracks later rotations.
+     * Creates a keyring that decrypts the cluster's current private keys and follows later key rotations.
      *
      * @param views supplies the latest view
      * @param sealers returns the sealer for a view
@@ -171,7 +179,7 @@ public final class ClusterKeyring {
                         trust.trustBundle().activeCa(), privateKey(view, sealer, caKey, "EC"), nodeCertLifetime));
     }
 
-    /** Returns the keys of the latest view, or the previous keys while the latest cannot be unsealed. */
+    /** Returns the latest signing keys, or the previous ones while the latest cannot be decrypted. */
     private UnsealedKeys currentKeys() {
         FabricView view = views.get();
         UnsealedKeys current = unsealed;
@@ -234,7 +242,7 @@ public final class ClusterKeyring {
         return current.trustBundle();
     }
 
-    /** Returns the pin of the active CA. */
+    /** Returns the SHA-256 of the active CA's public key, which join tokens carry as the CA pin. */
     public Bytes pin() {
         return CaPin.of(ca().certificate());
     }
@@ -247,7 +255,7 @@ public final class ClusterKeyring {
         return currentKeys().signer();
     }
 
-    /** Creates a backup of a state that only the sealing key can decrypt. */
+    /** Creates a backup of the state, encrypted with the key that protects the cluster's secrets. */
     public byte[] backup(FabricState state, Instant now) {
         return Backup.seal(state, sealers.apply(OfflineReplica.viewOf(state)), now);
     }

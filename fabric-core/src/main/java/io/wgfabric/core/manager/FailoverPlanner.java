@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FailoverPlanner {
     /**
-     * How long a monitored node may be silent before it is considered failed. This exceeds the time it needs to switch
-     * away from a dead manager.
+     * How long a monitored router or gateway may send no heartbeat before it is considered failed. This exceeds the
+     * time it needs to switch away from a dead manager.
      */
     static final Duration SILENT_AFTER = Duration.ofSeconds(6);
 
     /**
-     * How long a hub may be silent before spokes bypass it. Its interface may keep forwarding but learns no new keys,
-     * so joining or rotating nodes would be unreachable. This is longer than a restart, which drops no packets, and
-     * shorter than {@link LeaderController#SKIP_SILENT_AFTER}.
+     * How long a hub may send no heartbeat before its spokes switch to other hubs. Its interface may keep forwarding
+     * but learns no new keys, so joining or rotating nodes would be unreachable. This is longer than a restart, which
+     * drops no packets, and shorter than {@link LeaderController#SKIP_SILENT_AFTER}.
      */
     static final Duration BYPASS_AFTER = Duration.ofSeconds(40);
 
@@ -55,8 +55,8 @@ public final class FailoverPlanner {
     }
 
     /**
-     * Returns whether a node has a {@linkplain #monitoringFor monitoring assignment} or could get one without any
-     * action of its own.
+     * Returns whether a node is a gateway or subnet router, and so may have to monitor devices or subnets. It may get a
+     * {@linkplain #monitoringFor monitoring assignment} without any action of its own.
      */
     public static boolean mayNeedMonitoring(Node node) {
         return node.isGateway()
@@ -148,8 +148,8 @@ public final class FailoverPlanner {
     }
 
     /**
-     * Returns whether a hub is forwarding and has sent heartbeats for long enough that those of other live hubs would
-     * have arrived too.
+     * Returns whether a hub is forwarding traffic and has been sending heartbeats for a minimum time. That time is long
+     * enough for the heartbeats of other live hubs to have arrived too.
      */
     private boolean isStableHub(Node hub) {
         return hub.isActive()

@@ -18,8 +18,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects nodes for automatic key rotation: those whose keys are older than {@link MeshSettings#rotateEvery} or do not
- * use the active PSK generation ({@link PresharedKeyState}).
+ * Selects the nodes whose WireGuard keys are due for automatic rotation. Those keys are older than
+ * {@link MeshSettings#rotateEvery} or do not use the active PSK generation ({@link PresharedKeyState}).
  *
  * <p>Batches are small, take the oldest keys first and start only while no rotation is in progress, because every other
  * node must switch interfaces and handshake with each node in the batch. Confined to the leader controller's thread.
@@ -28,7 +28,7 @@ final class KeyRotationScheduler {
     /** The maximum number of rotations that start together. */
     static final int MAX_BATCH_SIZE = 8;
 
-    /** The batch grows by one for every this many nodes in the mesh. */
+    /** The number of nodes in the mesh for each key rotation that may start in the same batch. */
     static final int NODES_PER_ROTATION = 16;
 
     /** The minimum delay between rotation attempts for one node, after which an aborted rotation is retried. */
@@ -36,7 +36,11 @@ final class KeyRotationScheduler {
 
     private final Map<NodeId, Attempt> attempts = new HashMap<>();
 
-    /** @param generation the PSK generation that was active at the time */
+    /**
+     * An attempt to rotate a node's keys.
+     *
+     * @param generation the PSK generation that was active at the time
+     */
     private record Attempt(Instant startedAt, int generation) {}
 
     /**

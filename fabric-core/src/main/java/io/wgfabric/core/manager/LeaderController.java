@@ -16,12 +16,12 @@ import java.time.InstantSource;
  * thread that calls {@link #tick}.
  */
 public final class LeaderController {
-    /** The interval between ticks while work is in progress. */
+    /** The interval between runs of the leader's control loop while work is in progress. */
     public static final Duration TICK_INTERVAL = Duration.ofMillis(200);
 
     /**
-     * How long all nodes must have been converged before an interface slot is rekeyed, so that in-flight packets can
-     * drain.
+     * The delay for in-flight packets to drain before the key of a WireGuard interface is replaced. It starts once all
+     * nodes have converged.
      */
     public static final Duration DRAIN_DELAY = Duration.ofMillis(500);
 
@@ -29,9 +29,9 @@ public final class LeaderController {
     public static final Duration PHASE_TIMEOUT = Duration.ofMinutes(4);
 
     /**
-     * How long a node must be silent before a key rotation proceeds without it. This exceeds the offline threshold
-     * because a node's tunnels may work while its heartbeats are late or lost, and it drops packets if the old key is
-     * removed.
+     * How long a node must have sent no heartbeat before a key rotation proceeds without it. This exceeds the offline
+     * threshold because a node's tunnels may work while its heartbeats are late or lost, and it drops packets if the
+     * old key is removed.
      */
     public static final Duration SKIP_SILENT_AFTER = Duration.ofMinutes(1);
 
@@ -45,6 +45,8 @@ public final class LeaderController {
     private final NodeExpiryController expiry;
 
     /**
+     * Creates the control loop for one manager.
+     *
      * @param presence tracks node liveness; its clock measures elapsed time
      * @param clock the clock against which commands are evaluated
      */
@@ -60,10 +62,7 @@ public final class LeaderController {
         this.expiry = new NodeExpiryController(submitter, presence);
     }
 
-    /**
-     * Returns whether traffic depends on prompt heartbeats: during a key rotation, or if a standby router or gateway
-     * may take over.
-     */
+    /** Returns whether a key rotation or a possible router or gateway failover requires prompt heartbeats. */
     public static boolean needsFastHeartbeats(FabricView view) {
         return view.nodes().stream()
                 .anyMatch(node -> node.rotation() != null

@@ -20,7 +20,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NetmapPublisher {
 
-    /** @param checkedAt the latest state version at which the netmap was confirmed to be current */
+    /**
+     * A signed netmap and the state version at which it was last checked.
+     *
+     * @param checkedAt the latest state version at which the netmap was confirmed to be current
+     */
     private record CachedNetmap(PublishedNetmap published, StateVersion checkedAt) {}
 
     private final Supplier<NetmapSigner> signers;
@@ -28,29 +32,36 @@ public final class NetmapPublisher {
     private final Map<NodeId, NetmapCache> spokes = new ConcurrentHashMap<>();
     private volatile @Nullable SpokeNetmapFactory spokeNetmaps;
 
-    /** @param signers supplies the current signer */
+    /**
+     * Creates a publisher that signs each netmap with the current signing key.
+     *
+     * @param signers supplies the current signer
+     */
     public NetmapPublisher(Supplier<NetmapSigner> signers) {
         this.signers = signers;
     }
 
     /**
-     * Returns the netmap shared by all non-spoke nodes as of this view or a later one, or empty before bootstrap. While
-     * the content is unchanged, the same instance is returned, with its earlier revision.
+     * Returns the signed netmap that all nodes except spokes share, or empty before bootstrap. It reflects the given
+     * view or a later one. While the content is unchanged, the same instance is returned, with its earlier revision.
      */
     public Optional<PublishedNetmap> at(FabricView view) {
         return at(view, StateVersion.NONE);
     }
 
     /**
-     * Returns the shared netmap at a version no older than the one a node has, unless the view itself is older.
-     * Managers sample the state at different times, so another manager may have sent the node a change that was later
-     * reverted.
+     * Returns the signed netmap that all nodes except spokes share, for a node that already has a version. The result
+     * is no older than that version, unless the view itself is older. Managers sample the state at different times, so
+     * another manager may have sent the node a change that was later reverted.
      */
     public Optional<PublishedNetmap> at(FabricView view, StateVersion nodeVersion) {
         return view.cluster().map(cluster -> shared.at(view, nodeVersion));
     }
 
-    /** Returns one node's netmap at a version no older than the one it has, unless the view itself is older. */
+    /**
+     * Returns the signed netmap for one node that already has the given version. The result is no older than that
+     * version, unless the view itself is older.
+     */
     public Optional<PublishedNetmap> at(FabricView view, NodeId node, StateVersion nodeVersion) {
         return view.cluster().map(cluster -> cacheFor(view, node).at(view, nodeVersion));
     }
@@ -87,7 +98,7 @@ public final class NetmapPublisher {
         spokes.keySet().removeIf(node -> !SpokeNetmapFactory.isSpoke(view, node));
     }
 
-    /** Returns the spoke netmap factory for a view, cached across spokes. */
+    /** Returns the cached factory that builds the spokes' netmaps from the given cluster state. */
     private SpokeNetmapFactory spokeNetmaps(FabricView view) {
         SpokeNetmapFactory cached = spokeNetmaps;
         if (cached == null || !cached.stateVersion().equals(view.stateVersion())) {
@@ -97,7 +108,7 @@ public final class NetmapPublisher {
         return cached;
     }
 
-    /** Caches the signed netmap of one audience: a single spoke or all other nodes. */
+    /** Caches one signed netmap: either that of a single spoke or the one that all other nodes share. */
     private final class NetmapCache {
         private final Function<FabricView, Optional<Netmap>> netmaps;
         private volatile @Nullable CachedNetmap latest;

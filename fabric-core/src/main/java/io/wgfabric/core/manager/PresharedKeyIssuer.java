@@ -30,12 +30,18 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Enables and disables PSKs, and issues each node the PSKs for its pairs. Thread-safe. */
+/**
+ * Enables and disables WireGuard pre-shared keys (PSKs), and issues each node the PSKs for its tunnels. Thread-safe.
+ */
 public final class PresharedKeyIssuer {
     private final ReplicatedFabric fabric;
     private final Function<FabricView, Bytes> sealingKey;
 
-    /** @param sealingKey returns the sealing key for a view */
+    /**
+     * Creates the service that issues pre-shared keys.
+     *
+     * @param sealingKey returns the sealing key for a view
+     */
     public PresharedKeyIssuer(ReplicatedFabric fabric, Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.sealingKey = sealingKey;
@@ -80,8 +86,8 @@ public final class PresharedKeyIssuer {
     }
 
     /**
-     * Returns the PSKs for a node's pairs with active members. Pairs whose peer or generation this manager does not
-     * know yet are omitted.
+     * Returns the requested PSKs for a node's tunnels to active cluster members. Pairs whose peer or generation this
+     * manager does not know yet are omitted.
      *
      * @throws CryptoException if this manager cannot currently unseal the cluster's secrets
      */

@@ -16,8 +16,8 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 
 /**
- * Counts requests that were rejected before they became commands, and periodically writes one audit entry per source,
- * subject and reason. Thread-safe.
+ * Counts requests that were rejected before reaching the Raft log, and summarizes them in the audit log. It
+ * periodically writes one entry per source, subject and reason. Thread-safe.
  *
  * <p>A flood of rejections cannot evict other audit entries. Excess sources are counted anonymously, and writes are
  * limited to a burst of {@value #BURST} entries, then one per five minutes. Counts accumulate until they can be
@@ -28,17 +28,21 @@ import java.util.function.LongSupplier;
  */
 public final class RejectionAggregator {
     /**
-     * The maximum number of counters with a source address. Further sources share one counter per subject and reason.
+     * The maximum number of rejection counters that are kept for individual source addresses. Further sources share one
+     * counter per subject and reason.
      */
     private static final int MAX_SOURCES = 64;
 
-    /** The maximum number of distinct counters. Beyond it, a single overflow counter is used. */
+    /** The maximum number of distinct rejection counters. Beyond it, a single overflow counter is used. */
     private static final int MAX_KEYS = 128;
 
     /** The maximum number of audit entries written in one burst. */
     private static final int BURST = 64;
 
-    /** The refill interval of the write budget: 288 entries per day, of the 10,000 that are retained. */
+    /**
+     * The sustained rate limit for audit entries about rejections, in nanoseconds per entry. It allows 288 entries per
+     * day, of the 10,000 that are retained.
+     */
     private static final long NANOS_PER_ENTRY = 300_000_000_000L;
 
     /**
@@ -88,7 +92,7 @@ public final class RejectionAggregator {
         return auditedByToken.getOrDefault(token, 0) < MAX_AUDITED_PER_TOKEN;
     }
 
-    /** Counts a rejection of a token that the state machine has audited. */
+    /** Counts a rejected use of a join token that already has its own audit entry. */
     public synchronized void recordAudited(TokenId token) {
         auditedByToken.merge(token, 1, Integer::sum);
     }
@@ -109,7 +113,7 @@ public final class RejectionAggregator {
         counts.merge(effectiveKey, amount, (a, b) -> (int) Math.min(Integer.MAX_VALUE, (long) a + b));
     }
 
-    /** Writes as many counters to the audit log as the budget allows. The others keep accumulating. */
+    /** Writes as many rejection counters to the audit log as the rate limit allows. The others keep accumulating. */
     public void flush(Fabric fabric, String manager) {
         for (Map.Entry<CounterKey, Integer> entry : drain()) {
             CounterKey key = entry.getKey();
@@ -126,7 +130,7 @@ public final class RejectionAggregator {
         }
     }
 
-    /** Removes and returns the counters that fit the current budget, oldest first. */
+    /** Removes and returns the oldest rejection counters, as many as the audit rate limit allows. */
     private synchronized List<Map.Entry<CounterKey, Integer>> drain() {
         long refill = (nanoTime.getAsLong() - lastRefillNanos) / NANOS_PER_ENTRY;
         budget = Math.min(BURST, budget + refill);

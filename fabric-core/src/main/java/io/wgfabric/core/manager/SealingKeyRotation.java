@@ -22,31 +22,36 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rotates the sealing key: generates a random key, reseals all secrets with it and wraps it for each active manager.
- * Previously removed managers cannot decrypt anything sealed afterwards. Thread-safe.
+ * Rotates the sealing key, which encrypts the cluster's secrets. It generates a random key, re-encrypts all secrets
+ * with it and wraps it for each active manager. Previously removed managers cannot decrypt anything sealed afterwards.
+ * Thread-safe.
  */
 public final class SealingKeyRotation {
     private final ReplicatedFabric fabric;
     private final Function<FabricView, Bytes> sealingKey;
 
-    /** @param sealingKey returns the sealing key for a view */
+    /**
+     * Creates the service that rotates the key that encrypts the cluster's secrets.
+     *
+     * @param sealingKey returns the sealing key for a view
+     */
     public SealingKeyRotation(ReplicatedFabric fabric, Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.sealingKey = sealingKey;
     }
 
     /**
-     * Rotates the sealing key and completes with the new sealing state. If the rotation is rejected, the stage fails
-     * with {@link io.wgfabric.api.RejectedException} and nothing changes. A retry with the same request ID returns the
-     * original outcome.
+     * Replaces the key that encrypts the cluster's secrets, and completes with the state of the new key. If the
+     * rotation is rejected, the stage fails with {@link io.wgfabric.api.RejectedException} and nothing changes. A retry
+     * with the same request ID returns the original outcome.
      */
     public CompletionStage<SealingKeyState> rotate(Actor actor, RequestId request) {
         return fabric.submitOnce(actor, request, this::command).thenApply(outcome -> resultOf(outcome.orThrow()));
     }
 
     /**
-     * Returns the generation that a rotation created, with the wrapped keys of the latest generation, which may already
-     * be newer.
+     * Returns the state of the secret encryption key after the rotation with the given outcome. It has the generation
+     * that the rotation created, with the wrapped keys of the latest generation, which may already be newer.
      */
     private SealingKeyState resultOf(Outcome outcome) {
         if (outcome instanceof Outcome.Accepted accepted) {
@@ -92,13 +97,14 @@ public final class SealingKeyRotation {
         }
     }
 
-    /** Returns the HPKE context string that binds a wrapped key to one cluster, generation and manager. */
+    /** Returns the HPKE context string that binds an encrypted key to one cluster, key version and manager. */
     private static String purpose(ClusterId cluster, NodeId node, int generation) {
         return "sealing key of " + cluster + ", generation " + generation + ", for " + node;
     }
 
     /**
-     * Unwraps a manager's copy of the sealing key, or returns null if it has none. The caller must wipe it.
+     * Decrypts a manager's copy of the key that encrypts the cluster's secrets, or returns null if it has none. The
+     * caller must wipe it.
      *
      * @throws CryptoException if it was wrapped for a different manager key
      */
@@ -111,7 +117,7 @@ public final class SealingKeyRotation {
                 purpose(view.cluster().get().id(), self, view.sealingKeyState().generation()), wrapped);
     }
 
-    /** Returns whether a key decrypts every secret in a view. */
+    /** Returns whether a key decrypts every secret in the given cluster state. */
     public static boolean unsealsAll(FabricView view, byte[] key) {
         Sealer sealer = new Sealer(key);
         try {

@@ -30,9 +30,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Starts signing key rotations and retires old keys early; the leader controller performs the steps in between. Nodes
- * need no notice of a new netmap signing key, because a trusted CA certifies it. A new CA is announced in the netmap.
- * Thread-safe.
+ * Starts rotations of the cluster's signing keys, and retires old keys early on request. The leader controller performs
+ * the steps in between. Nodes need no notice of a new netmap signing key, because a trusted CA certifies it. A new CA
+ * is announced in the netmap. Thread-safe.
  */
 public final class SigningKeyRotation {
     private final ReplicatedFabric fabric;
@@ -40,7 +40,11 @@ public final class SigningKeyRotation {
     private final Function<FabricView, Bytes> sealingKey;
     private final InstantSource clock;
 
-    /** @param sealingKey returns the sealing key for a view */
+    /**
+     * Creates the service that rotates signing keys.
+     *
+     * @param sealingKey returns the sealing key for a view
+     */
     public SigningKeyRotation(
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
@@ -127,8 +131,8 @@ public final class SigningKeyRotation {
     }
 
     /**
-     * Returns the view's active CA. Rejects the request if this manager's keyring lags behind a rotation, because its
-     * certificates would be invalid.
+     * Returns the active CA in the given cluster state. Rejects the request if this manager's keyring lags behind a
+     * rotation, because its certificates would be invalid.
      */
     private CertificateAuthority activeCa(FabricView view) {
         CertificateAuthority ca = keyring.ca();

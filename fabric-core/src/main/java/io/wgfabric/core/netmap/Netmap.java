@@ -117,7 +117,7 @@ public record Netmap(
                 null);
     }
 
-    /** Creates a full-mesh netmap for a cluster whose first signing key is not retired. */
+    /** Creates a full-mesh netmap with default settings, which still trusts the cluster's first signing key. */
     public Netmap(ClusterId cluster, long epoch, Revision revision, int mtu, List<Prefix> pools, List<Member> members) {
         this(cluster, epoch, revision, mtu, pools, members, null, null, null, null);
     }
@@ -201,7 +201,7 @@ public record Netmap(
         return members.stream().anyMatch(member -> member.rotation() != null);
     }
 
-    /** Returns the oldest trusted generation of the netmap signing key. */
+    /** Returns the oldest trusted version (generation) of the netmap signing key. */
     public int minSignerGeneration() {
         return oldestSigner == null ? 1 : oldestSigner;
     }
@@ -271,7 +271,11 @@ public record Netmap(
             this(id, name, role, addresses, keys, endpoints, joined, api, rotation, null, null);
         }
 
-        /** @param policyTags the tags that the access policy references */
+        /**
+         * Creates the netmap entry for a node, with only the tags that the access policy references.
+         *
+         * @param policyTags the tags that the access policy references
+         */
         static Member of(Node node, Set<String> policyTags) {
             @Nullable SortedSet<String> tags = null;
             if (!Collections.disjoint(node.tags(), policyTags)) {
@@ -301,8 +305,8 @@ public record Netmap(
         }
 
         /**
-         * Returns whether other nodes need only a WireGuard peer entry for this member: no routes, rules, spare slot or
-         * changes to other peers.
+         * Returns whether this member is an ordinary peer: not a manager, hub or router, and not rotating keys. Other
+         * nodes need only a WireGuard peer entry for it: no routes, rules, spare interface or changes to other peers.
          */
         public boolean isPlainPeer() {
             return role == Role.PEER && !isHub() && routes == null && rotation == null;
@@ -332,18 +336,18 @@ public record Netmap(
             return !endpoints.addresses().isEmpty() && (hub == null ? role == Role.MGMT : hub);
         }
 
-        /** Returns whether tunnels to this member should currently carry traffic on the spare interface slot. */
+        /** Returns whether tunnels to this member should use the spare WireGuard interface during key rotation. */
         public boolean isOnSpare() {
             return rotation != null && rotation.isOnSpare();
         }
 
-        /** Returns whether tunnels to this member need the spare interface slot to be configured. */
+        /** Returns whether this member's key rotation requires its peers to configure a spare WireGuard interface. */
         public boolean usesSpare() {
             return rotation != null && rotation.usesSpare();
         }
     }
 
-    /** Builds the shared netmap for a view, or returns empty before bootstrap. */
+    /** Builds the netmap that all nodes except spokes share, or returns empty before bootstrap. */
     public static Optional<Netmap> of(FabricView view) {
         return view.cluster().map(cluster -> {
             Set<String> policyTags = policyTags(cluster);
@@ -388,7 +392,7 @@ public record Netmap(
     }
 
     /**
-     * Returns the CA certificates in a view, the active one first.
+     * Returns the CA certificates in the given cluster state, the active one first.
      *
      * @throws CryptoException if the cluster is not bootstrapped or a certificate is missing
      */
@@ -422,8 +426,8 @@ public record Netmap(
     }
 
     /**
-     * Returns the fields that identify the cluster, the receiver and the trusted keys. Only a full netmap may change
-     * them, never a delta.
+     * Returns a copy with only the fields that identify the cluster, the receiving node and the trusted keys. Only a
+     * full netmap may change them, never a delta.
      */
     Netmap trustFields() {
         SpokeConfig receiverOnly = spoke == null ? null : new SpokeConfig(spoke.receiver(), List.of());

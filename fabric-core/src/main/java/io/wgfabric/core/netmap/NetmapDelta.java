@@ -12,7 +12,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The difference between two netmaps of the same cluster and epoch.
+ * The difference between two netmaps of the same cluster. Both must have the same epoch.
  *
  * <p>Members are absolute values, so a delta applies to any netmap from revision {@code previous} on, and deltas from
  * different managers may overlap. A change that was reverted in between appears in no delta, yet a node may have
@@ -60,7 +60,7 @@ public record NetmapDelta(
         return new StateVersion(epoch, revision);
     }
 
-    /** Computes the delta from a netmap to a newer one of the same cluster and epoch. */
+    /** Computes the delta from a netmap to a newer one of the same cluster. Both must have the same epoch. */
     public static NetmapDelta between(DigestedNetmap older, DigestedNetmap newer) {
         Netmap from = older.netmap();
         Netmap to = newer.netmap();

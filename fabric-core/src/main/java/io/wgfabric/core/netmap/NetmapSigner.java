@@ -38,7 +38,11 @@ public final class NetmapSigner {
         this(key, signer, TrustBundle.of(ca));
     }
 
-    /** @param trustBundle provides the issuer chain that is sent with the signer's certificate */
+    /**
+     * Creates a signer from a signing key and its certificate.
+     *
+     * @param trustBundle provides the issuer chain that is sent with the signer's certificate
+     */
     public NetmapSigner(PrivateKey key, X509Certificate signer, TrustBundle trustBundle) {
         this.key = key;
         JsonWebSignature jws = new JsonWebSignature();

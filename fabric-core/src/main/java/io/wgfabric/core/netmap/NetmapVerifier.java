@@ -38,7 +38,11 @@ public final class NetmapVerifier {
 
     private volatile @Nullable VerifiedChain lastVerifiedChain;
 
-    /** @param trustBundle supplies the current trust bundle; called for each netmap */
+    /**
+     * Creates a verifier for the netmaps of one cluster.
+     *
+     * @param trustBundle supplies the current trust bundle; called for each netmap
+     */
     public NetmapVerifier(ClusterId cluster, Supplier<TrustBundle> trustBundle, InstantSource clock) {
         this.cluster = cluster;
         this.trustBundle = trustBundle;
@@ -73,7 +77,7 @@ public final class NetmapVerifier {
     }
 
     /**
-     * The valid prefix of a stored netmap and its deltas.
+     * The result of restoring a stored netmap and applying its deltas up to the first invalid one.
      *
      * @param verified the last netmap before the first invalid delta
      * @param deltas the number of deltas applied

@@ -103,7 +103,7 @@ public final class PublishedNetmap {
                 : new PublishedNetmap(next, signer, base, baseRevision, newestWithin(appended, base.length()));
     }
 
-    /** Returns a copy whose base is the latest netmap. */
+    /** Returns a copy in which the latest netmap is the signed full netmap that later deltas build on. */
     public PublishedNetmap rebase() {
         return baseRevision.equals(netmap().revision()) ? this : rebase(latest, signer, deltas);
     }
@@ -125,7 +125,7 @@ public final class PublishedNetmap {
         return signer;
     }
 
-    /** Returns the base and its subsequent deltas, as sent to a node that has no netmap. */
+    /** Returns the signed full netmap and its subsequent deltas, as sent to a node that has no netmap. */
     public SignedNetmap signed() {
         return new SignedNetmap(
                 base,
@@ -171,7 +171,7 @@ public final class PublishedNetmap {
                 : deltas.subList(low, deltas.size());
     }
 
-    /** Returns the netmap digest at a revision of the current epoch, if known. */
+    /** Returns the digest of the netmap at the given revision, if known. The revision refers to the current epoch. */
     public Optional<Bytes> digestAt(Revision revision) {
         if (!revision.isBefore(netmap().revision())) {
             return Optional.of(digest());

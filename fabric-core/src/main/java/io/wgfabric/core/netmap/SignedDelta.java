@@ -34,13 +34,18 @@ public record SignedDelta(String signature, String payload) {
     private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
 
     /**
-     * Returns whether a stream line starts and ends like a delta. A truncated line is no evidence against its sender.
+     * Returns whether a line of the netmap update stream has the prefix and suffix of a signed delta. A truncated line
+     * is no evidence against its sender.
      */
     public static boolean hasDeltaFraming(String line) {
         return line.startsWith(PREFIX) && line.endsWith("}" + SUFFIX);
     }
 
-    /** @throws CryptoException if the line is not a signed delta */
+    /**
+     * Parses a signed delta from one line of JSON, without verifying its signature.
+     *
+     * @throws CryptoException if the line is not a signed delta
+     */
     public static SignedDelta parse(String line) {
         if (!line.startsWith(PREFIX)
                 || !line.startsWith(SEPARATOR, PREFIX.length() + SIGNATURE_LENGTH)

@@ -41,7 +41,7 @@ public final class SpokeNetmapFactory {
 
     private final Set<String> policyTags;
 
-    /** Null if there is no access policy. */
+    /** The compiler of the spokes' packet filters, or null if there is no access policy. */
     private final @Nullable PacketFilterCompiler filters;
 
     private SpokeNetmapFactory(Cluster cluster, FabricView view) {
@@ -74,7 +74,11 @@ public final class SpokeNetmapFactory {
         routes = List.copyOf(spokeRoutes);
     }
 
-    /** @throws java.util.NoSuchElementException if the cluster is not bootstrapped */
+    /**
+     * Creates a factory for the given cluster state.
+     *
+     * @throws java.util.NoSuchElementException if the cluster is not bootstrapped
+     */
     public static SpokeNetmapFactory of(FabricView view) {
         return new SpokeNetmapFactory(view.cluster().orElseThrow(), view);
     }

@@ -6,7 +6,8 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 
 /**
- * A verified netmap and its signer, whose deltas may be applied to it. Only {@link NetmapVerifier} creates instances.
+ * A netmap whose signature has been verified, together with its signer. That signer's deltas may be applied to it. Only
+ * {@link NetmapVerifier} creates instances.
  */
 public final class VerifiedNetmap {
     private final DigestedNetmap digested;
@@ -57,7 +58,7 @@ public final class VerifiedNetmap {
         return chain;
     }
 
-    /** Returns the generation of the signer's key. */
+    /** Returns the version (generation) of the key that signed this netmap. */
     int generation() {
         return generation;
     }

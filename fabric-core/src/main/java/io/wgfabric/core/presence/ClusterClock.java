@@ -34,7 +34,7 @@ public final class ClusterClock implements InstantSource {
     /** The maximum tolerated clock skew between managers. Message delay cannot explain a larger difference. */
     public static final Duration MAX_SKEW = Duration.ofSeconds(5);
 
-    /** A clock that appears to fall back by up to this amount is assumed to be correct, and its message delayed. */
+    /** The largest backward step in another manager's reported time that is attributed to message delay. */
     private static final Duration MAX_MESSAGE_DELAY = Duration.ofSeconds(1);
 
     /**
@@ -68,6 +68,8 @@ public final class ClusterClock implements InstantSource {
     private int skewedCount;
 
     /**
+     * Creates a cluster clock that exchanges times with the other managers through the replicated log's datagrams.
+     *
      * @param wallClock this host's wall clock
      * @param monotonicClock a monotonic clock
      */
@@ -76,6 +78,8 @@ public final class ClusterClock implements InstantSource {
     }
 
     /**
+     * Creates a cluster clock that exchanges times with the other managers through the given function.
+     *
      * @param status supplies the voters and connected members
      * @param broadcast sends a datagram to all other managers
      */
@@ -91,9 +95,9 @@ public final class ClusterClock implements InstantSource {
     }
 
     /**
-     * Returns this host's time, clamped to the range that a majority of clocks supports. Certificates use this time:
-     * with two managers neither clock can be proved wrong, and one that was set back must not make the other manager
-     * issue expired certificates.
+     * Returns this host's time, clamped to the range on which a majority of the managers' clocks agree. Certificates
+     * use this time: with two managers neither clock can be proved wrong, and one that was set back must not make the
+     * other manager issue expired certificates.
      */
     @Override
     public Instant instant() {
@@ -139,12 +143,12 @@ public final class ClusterClock implements InstantSource {
             return sorted.size() >= majority;
         }
 
-        /** Returns the latest time that a majority has reached. */
+        /** Returns the latest time that a majority of the voters' clocks have reached. */
         Instant lowerBound() {
             return sorted.get(sorted.size() - majority);
         }
 
-        /** Returns the earliest time that a majority has not passed. */
+        /** Returns the earliest time that a majority of the voters' clocks have not passed. */
         Instant upperBound() {
             return sorted.get(majority - 1);
         }

@@ -20,34 +20,47 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects nodes whose netmap differs from the replicated state. A compromised manager can sign arbitrary netmaps or
- * withhold genuine ones, so every manager checks the digest that nodes report in their heartbeats. Direct heartbeats
- * are tracked separately from those gossiped by other managers, which may lie. Thread-safe.
+ * Detects nodes whose netmap differs (has drifted) from the replicated state. A compromised manager can sign arbitrary
+ * netmaps or withhold genuine ones, so every manager checks the digest that nodes report in their heartbeats. Direct
+ * heartbeats are tracked separately from those gossiped by other managers, which may lie. Thread-safe.
  */
 public final class DriftDetector {
-    /** How long a node may lag or differ before drift is reported: three heartbeat intervals. */
+    /** How long a node's netmap may be outdated or wrong before this is reported: three heartbeat intervals. */
     public static final Duration GRACE_PERIOD = PresenceTracker.HEARTBEAT_INTERVAL.multipliedBy(3);
 
     private static final Logger LOGGER = System.getLogger(DriftDetector.class.getName());
 
-    /** @param direct whether the heartbeat came directly from the node */
+    /**
+     * The node that a heartbeat describes, and whether it arrived directly or through another manager.
+     *
+     * @param direct whether the heartbeat came directly from the node
+     */
     private record ReportSource(NodeId node, boolean direct) {}
 
     /**
+     * A difference between a node's netmap and the expected one.
+     *
      * @param since when the mismatch was first seen
      * @param reported whether it has outlasted the grace period and been reported
      */
     private record Mismatch(Instant since, String description, boolean reported) {}
 
-    /** @param since when this manager first published the version */
+    /**
+     * A netmap version that this manager has published.
+     *
+     * @param since when this manager first published the version
+     */
     private record PublishedVersion(StateVersion version, Instant since) {}
 
     /** Recently published netmap versions. Thread-safe. */
     private static final class VersionHistory {
-        /** The versions in order. The first is the latest that every node should have by now, or soon will. */
+        /**
+         * The recently published netmap versions, oldest first. The first is the latest that every node should have by
+         * now, or soon will.
+         */
         private final Deque<PublishedVersion> versions = new ArrayDeque<>();
 
-        /** Returns the version that every node should have by now. */
+        /** Returns the netmap version that every node should have received by now. */
         synchronized StateVersion expectedVersion(StateVersion latest, Instant now) {
             PublishedVersion last = versions.peekLast();
             if (last == null || last.version().isBefore(latest)) {
@@ -159,7 +172,7 @@ public final class DriftDetector {
         }
     }
 
-    /** Returns a description of a node's persistent drift, or null if none is known. */
+    /** Returns a description of a persistent mismatch in a node's netmap, or null if none is known. */
     public @Nullable String describe(NodeId node) {
         for (boolean direct : new boolean[] {true, false}) {
             Mismatch mismatch = mismatches.get(new ReportSource(node, direct));
@@ -170,7 +183,7 @@ public final class DriftDetector {
         return null;
     }
 
-    /** Returns the number of times that persistent drift was detected. */
+    /** Returns the number of times that a node's netmap was found to differ persistently from the expected one. */
     public long count() {
         return driftCount.sum();
     }

@@ -18,10 +18,13 @@ import org.jspecify.annotations.Nullable;
  * is quadratic in the node count, so nodes are mapped to indexes and each pair takes three integers. Thread-safe.
  */
 final class PairReportTable {
-    /** The maximum number of nodes, which limits the table to 27 MB. Further nodes are ignored. */
+    /**
+     * The maximum number of nodes whose tunnel reports are stored, which limits the table to 27 MB. Further nodes are
+     * ignored.
+     */
     static final int MAX_NODES = 1_500;
 
-    /** How many seconds a pair's periodic report may be overdue before the previous one is stale. */
+    /** How many seconds a tunnel's periodic report may be overdue before its last report counts as stale. */
     private static final int STALE_MARGIN_SECONDS = 30;
 
     private static final int NONE = Integer.MIN_VALUE;
@@ -72,6 +75,8 @@ final class PairReportTable {
     }
 
     /**
+     * Stores the tunnel reports that a node has sent.
+     *
      * @param isKnown accepts the nodes that may appear in reports, so that a sender cannot fill the table with
      *     nonexistent nodes
      */

@@ -26,16 +26,16 @@ import tools.jackson.core.type.TypeReference;
  * matter. Thread-safe.
  */
 public final class PresenceTracker {
-    /** The interval between a node's liveness signals: heartbeats or acknowledgments on its watch stream. */
+    /** The interval between a node's liveness signals: heartbeats or acknowledgments on its netmap stream. */
     public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * The heartbeat interval of an idle node whose watch stream proves liveness. It is below the manager's 30 s idle
-     * connection timeout.
+     * The heartbeat interval of an idle node whose netmap update stream already shows that it is alive. It is below the
+     * manager's 30 s idle connection timeout.
      */
     public static final Duration IDLE_HEARTBEAT_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(5);
 
-    /** The heartbeat interval of a node that has a standby. */
+    /** The heartbeat interval of a router or gateway that has a standby to fail over to. */
     public static final Duration FAILOVER_HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
     /** The time without a heartbeat after which a node is suspect. */
     public static final Duration SUSPECT_AFTER = Duration.ofSeconds(11);
@@ -47,7 +47,7 @@ public final class PresenceTracker {
     /** The maximum number of heartbeats in one gossip datagram. */
     private static final int BATCH_SIZE = 400;
 
-    /** The maximum number of nodes in one datagram of pair reports. */
+    /** The maximum number of nodes whose tunnel reports are sent in one gossip datagram. */
     private static final int PAIRS_BATCH_SIZE = 500;
 
     public enum Status {
@@ -78,8 +78,8 @@ public final class PresenceTracker {
     }
 
     /**
-     * A subset of one node's pair reports. These are gossiped separately so that older managers can still parse the
-     * heartbeats.
+     * A subset of one node's tunnel status reports, as gossiped to other managers. These are gossiped separately so
+     * that older managers can still parse the heartbeats.
      *
      * @param ageMillis the reports' age when the datagram was sent
      */
@@ -93,14 +93,14 @@ public final class PresenceTracker {
         }
     }
 
-    /** A gossip datagram with the pair reports of several nodes. */
+    /** A gossip datagram with the tunnel status reports of several nodes. */
     record PairsDatagram(List<PairGossip> nodes) {
         PairsDatagram {
             nodes = List.copyOf(nodes);
         }
     }
 
-    /** Pair reports and their arrival time by this manager's clock. */
+    /** Tunnel status reports and their arrival time by this manager's clock. */
     private record TimedPairReports(Instant at, List<PairReport> pairs) {}
 
     /**
@@ -118,8 +118,8 @@ public final class PresenceTracker {
             Heartbeat heartbeat) {
 
         /**
-         * Merges two records for one node, keeping the newer heartbeat, and the earlier start if the runs are
-         * contiguous.
+         * Merges two heartbeat records of one node, keeping the newer heartbeat. The earlier start time is kept if the
+         * node was not offline in between.
          */
         private static LastHeartbeat merged(LastHeartbeat a, LastHeartbeat b) {
             LastHeartbeat later = a.at.isBefore(b.at) ? b : a;
@@ -164,14 +164,21 @@ public final class PresenceTracker {
     private final Map<NodeId, DeviceSession> deviceSessions = new ConcurrentHashMap<>();
     private final PairReportTable pairs;
 
-    /** When this manager first looked up each node that has sent no heartbeat. The node's silence counts from then. */
+    /**
+     * The time at which this manager began waiting for each node that has not sent a heartbeat yet. The node's silence
+     * counts from then.
+     */
     private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
 
     private final InstantSource clock;
     private final Instant startedAt;
     private volatile boolean receivedGossip;
 
-    /** @param clock a monotonic clock, so that setting the wall clock cannot mark nodes offline */
+    /**
+     * Creates a tracker that has received no heartbeats yet.
+     *
+     * @param clock a monotonic clock, so that setting the wall clock cannot mark nodes offline
+     */
     public PresenceTracker(InstantSource clock) {
         this.clock = clock;
         startedAt = clock.instant();
@@ -216,12 +223,12 @@ public final class PresenceTracker {
         }
     }
 
-    /** Returns whether a node has sent a heartbeat or has been looked up as a member. */
+    /** Returns whether a node is tracked, because it has sent a heartbeat or its liveness has been queried. */
     private boolean isKnown(NodeId node) {
         return heartbeats.containsKey(node) || missingSince.containsKey(node);
     }
 
-    /** Returns a node's pair reports, sorted by peer ID, with current handshake ages. */
+    /** Returns a node's tunnel status reports, sorted by peer ID, with current handshake ages. */
     public List<PairReport> pairs(NodeId node) {
         return pairs.reportsOf(node, clock.instant());
     }
@@ -247,8 +254,8 @@ public final class PresenceTracker {
     }
 
     /**
-     * Returns a node's presence. A node without any heartbeat is suspect until the offline timeout elapses, so that
-     * neither a manager restart nor a recent join marks it offline.
+     * Returns whether a node is online, suspect or offline. A node without any heartbeat is suspect until the offline
+     * timeout elapses, so that neither a manager restart nor a recent join marks it offline.
      */
     public Status status(NodeId node) {
         boolean seen = heartbeats.containsKey(node);
@@ -270,7 +277,7 @@ public final class PresenceTracker {
         return status(node) == Status.OFFLINE;
     }
 
-    /** Returns the time of a node's last heartbeat or, if it has sent none, of the first lookup. */
+    /** Returns the time of a node's last heartbeat or, if it has sent none, when it was first queried. */
     public Instant silentSince(NodeId node) {
         LastHeartbeat last = heartbeats.get(node);
         return last == null ? missingSince.computeIfAbsent(node, id -> clock.instant()) : last.at();

@@ -33,6 +33,8 @@ public final class RateLimiter {
     };
 
     /**
+     * Creates a rate limiter with the given burst size and sustained rate for each source.
+     *
      * @param nanoTime a monotonic clock such as {@link System#nanoTime}
      * @param burst the number of requests that a source may send at once
      * @param perSecond the sustained number of requests per second

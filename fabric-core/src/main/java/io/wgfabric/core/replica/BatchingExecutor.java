@@ -13,12 +13,20 @@ final class BatchingExecutor implements Executor {
     private final Executor workers;
     private List<Runnable> pending = new ArrayList<>();
 
-    /** @param workers an executor that starts tasks in submission order */
+    /**
+     * Creates an executor that runs its batches on the given executor.
+     *
+     * @param workers an executor that starts tasks in submission order
+     */
     BatchingExecutor(Executor workers) {
         this.workers = workers;
     }
 
-    /** @param task must not throw */
+    /**
+     * Adds a task to the next batch.
+     *
+     * @param task must not throw
+     */
     @Override
     public void execute(Runnable task) {
         boolean first;

@@ -64,7 +64,10 @@ final class ChangeFeed {
                 : Stream.of(joined);
     }
 
-    /** An import has one audit entry for all its devices, so they are identified by their join time. */
+    /**
+     * Returns the events for the devices that one import added. An import has one audit entry for all its devices, so
+     * they are identified by their join time.
+     */
     private static Stream<Event> importEvents(AuditEntry entry, FabricView view) {
         return Stream.concat(view.nodes().stream(), view.removedNodes().stream().map(RemovedNode::node))
                 .filter(node -> node.isDevice() && node.joined().equals(entry.time()))

@@ -75,7 +75,8 @@ public final class ReplicatedFabric implements Fabric {
 
     private final AtomicBoolean notifying = new AtomicBoolean();
     /**
-     * The combined number of nodes, tokens and stored outcomes from which a digest of every revision is too expensive.
+     * The state size from which managers compare digests only at checkpoints instead of at every revision. The size is
+     * the combined number of nodes, tokens and stored outcomes.
      */
     private static final int LARGE_STATE_THRESHOLD = 5_000;
 
@@ -121,7 +122,7 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /**
-     * Opens the fabric with support limited to the given feature level, as an older version would.
+     * Opens the fabric as an older software version would, supporting only the given feature level.
      *
      * @throws io.wgfabric.core.log.LogException if the stored state has a higher level; the message explains the fix
      */
@@ -182,8 +183,8 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /**
-     * Submits a command from one of the {@link #workers}, batched with the commands that they are still preparing.
-     * Commands passed to {@link #submit} later may overtake it.
+     * Submits a command from a worker thread, in one batch with the commands that other workers are preparing. Commands
+     * passed to {@link #submit} later may overtake it.
      */
     public CompletionStage<Outcome> submitBatched(Actor actor, RequestId request, Command command) {
         return submit(actor, request, command, batchingExecutor);
@@ -254,8 +255,9 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /**
-     * Returns the view whose digest is compared across managers. This is the latest state or, if the state is large,
-     * the latest at a revision that is a multiple of {@value #CHECKPOINT_INTERVAL}. All managers choose the same way.
+     * Returns the state whose digest managers compare to detect diverged replicas. This is the latest state or, if the
+     * state is large, the latest at a revision that is a multiple of {@value #CHECKPOINT_INTERVAL}. All managers choose
+     * the same way.
      *
      * @return empty if the state is large and has not reached such a revision since this manager started
      */
@@ -281,9 +283,9 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /**
-     * Submits a command that contains random data and thus differs on every attempt. A retry still returns the original
-     * outcome, as with {@link #submit}; the caller must check its events to confirm that it came from the same kind of
-     * command.
+     * Builds and submits a command that contains random data, unless the request already has an outcome. Such a command
+     * differs on every attempt. A retry still returns the original outcome, as with {@link #submit}; the caller must
+     * check its events to confirm that it came from the same kind of command.
      *
      * @param commandFactory builds the command from the latest view, unless the request already has an outcome
      */
@@ -392,8 +394,8 @@ public final class ReplicatedFabric implements Fabric {
         }
 
         /**
-         * Validates a command and stamps it with the authenticated proposer, so that a compromised manager can neither
-         * impersonate another in the audit log nor halt all replicas.
+         * Validates a command that another manager proposes and records that manager's authenticated identity. A
+         * compromised manager can thus neither impersonate another in the audit log nor halt all replicas.
          */
         @Override
         public byte[] onProposal(String member, byte[] command) {
@@ -414,7 +416,10 @@ public final class ReplicatedFabric implements Fabric {
             install(StateCodec.decodeState(snapshot));
         }
 
-        /** Installs a new state. Halts if its feature level is unsupported, before an unknown command can arrive. */
+        /**
+         * Replaces this replica's current state with a new one. Halts if its feature level is unsupported, before an
+         * unknown command can arrive.
+         */
         private void install(FabricState newState) {
             Cluster cluster = newState.cluster();
             if (cluster != null && cluster.level() > supportedLevel) {

@@ -29,7 +29,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** A read-only {@link FabricView} of one state. */
+/** A read-only {@link FabricView} of the replicated state at one revision. */
 public record StateView(FabricState state) implements FabricView {
 
     @Override

@@ -22,8 +22,8 @@ import java.util.Map;
 import org.pcollections.TreePMap;
 
 /**
- * Handles the command that resets the state's time after a wrong clock advanced it. Runs in O(n) in the number of
- * timestamped objects.
+ * Handles the command that resets the replicated state's time after a wrong clock has advanced it. Runs in O(n) in the
+ * number of timestamped objects.
  */
 final class ClusterTimeHandler {
     private static final String SUBJECT = "time";
@@ -104,8 +104,8 @@ final class ClusterTimeHandler {
     }
 
     /**
-     * Returns the hold with its expiry capped at the expiry of its token or, without a token, at one cool-down from
-     * now.
+     * Shortens an address hold (a temporary block on allocation) that a wrong clock has made too long. Its expiry is
+     * capped at the expiry of its token or, without a token, at one cool-down from now.
      */
     private static AddressAllocator.AddressHold clampHold(
             StateTransaction tx, AddressAllocator.AddressHold hold, Instant now) {

@@ -260,7 +260,7 @@ public final class CommandRegistry {
         HandlerResult handle(StateTransaction tx, CommandEnvelope envelope, C command);
     }
 
-    /** A command handler that does not need the envelope. */
+    /** A command handler that needs only the command, not its metadata such as submitter and request ID. */
     private interface SimpleCommandHandler<C> {
         HandlerResult handle(StateTransaction tx, C command);
     }
@@ -348,7 +348,7 @@ public final class CommandRegistry {
         return tag.substring(0, tag.indexOf('/'));
     }
 
-    /** Returns the minimum feature level at which every manager can read the command. */
+    /** Returns the minimum cluster feature level (compatibility version) that the command requires. */
     public static int requiredFeatureLevel(Command command) {
         return Math.max(definitionOf(command).level(), command.contentFeatureLevel());
     }

@@ -123,7 +123,8 @@ public final class DeviceHandler {
     }
 
     /**
-     * Stores a sealed secret, if one is given. Returns a rejection if it could not be unsealed later, otherwise null.
+     * Stores an encrypted secret in the replicated state, if one is given. Returns a rejection if it could not be
+     * unsealed later, otherwise null.
      */
     private static @Nullable HandlerResult storeSecret(
             StateTransaction tx, String name, @Nullable Bytes secret, int sealingGeneration) {

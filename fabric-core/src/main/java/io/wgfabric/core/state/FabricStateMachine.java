@@ -106,8 +106,8 @@ public final class FabricStateMachine {
     }
 
     /**
-     * Returns whether a command belongs in the routine audit log, because it is a node's update of itself or an
-     * automatic follow-up rather than an administrative action.
+     * Returns whether a command is automatic or a node's own update, rather than an administrative action. Such
+     * commands go to the separate routine audit log.
      */
     private static boolean isRoutine(Actor actor, Command command, boolean rejected) {
         if (command instanceof InternalCommand.BypassHub

@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Raises and enforces the cluster's feature level. It rejects commands that some manager might be unable to read, and
- * managers that cannot read the log.
+ * Raises and enforces the cluster's feature level, the version that determines which commands are allowed. It rejects
+ * commands that some manager might be unable to read, and managers that cannot read the log.
  */
 final class FeatureLevelHandler {
     private FeatureLevelHandler() {}

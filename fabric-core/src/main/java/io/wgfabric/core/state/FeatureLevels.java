@@ -1,9 +1,10 @@
 package io.wgfabric.core.state;
 
 /**
- * The feature levels, which determine the commands that every manager of a cluster can read. Each command has a minimum
- * level ({@link CommandRegistry#requiredFeatureLevel}). The leader raises the level once every manager supports the
- * next one, which allows rolling upgrades. The level never decreases.
+ * The cluster's compatibility versions (feature levels), each of which enables more commands and behavior. Every
+ * manager of a cluster can read the commands of its level. Each command has a minimum level
+ * ({@link CommandRegistry#requiredFeatureLevel}). The leader raises the level once every manager supports the next one,
+ * which allows rolling upgrades. The level never decreases.
  *
  * <ul>
  *   <li>1: the features of the first release.
@@ -29,30 +30,27 @@ public final class FeatureLevels {
     public static final int LATEST = 10;
 
     /**
-     * The level from which the state's time follows the clocks of a majority, and stored outcomes expire by cluster
-     * uptime.
+     * The feature level from which the replicated state's time follows a majority of the managers' clocks. Stored
+     * outcomes then expire by cluster uptime.
      */
     public static final int CLUSTER_TIME = 3;
 
     /**
-     * The level from which commands cannot escalate privileges, and routine commands cannot evict administrative audit
-     * entries.
+     * The feature level from which commands cannot escalate privileges. Routine commands also cannot evict
+     * administrative audit entries.
      */
     public static final int PRIVILEGE_SEPARATION = 4;
 
-    /**
-     * The level from which managers can create operators, and the replacement of an ephemeral node inherits its
-     * address.
-     */
+    /** The feature level from which managers can create operators and replaced ephemeral nodes pass on addresses. */
     public static final int NODE_LIFECYCLE = 5;
 
     /**
-     * The level from which the subnet routes of two nodes can overlap only if an operator declares them to be the same
-     * site.
+     * The feature level from which two nodes' subnet routes may overlap only if declared to be the same site. An
+     * operator makes that declaration.
      */
     public static final int SITES = 7;
 
-    /** The level from which a cluster with tenants must keep the hub topology, and unresponsive hubs are bypassed. */
+    /** The feature level from which tenants require the hub topology and unresponsive hubs are bypassed. */
     public static final int TENANTS = 8;
 
     /** The level from which the state machine no longer uses the wording in {@code LegacyMessages}. */

@@ -31,8 +31,8 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that the fabric creates for itself or for a node. These commands are not public API, because they carry
- * keys, IDs or check results that only the creating component can provide.
+ * A command that the cluster submits internally, on its own behalf or for a node. These commands are not public API,
+ * because they carry keys, IDs or check results that only the creating component can provide.
  */
 public sealed interface InternalCommand extends Command.Internal {
     /**
@@ -162,7 +162,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Publishes the new key of a rotating node's idle interface. */
+    /** Publishes the new public key of a node's idle WireGuard interface during a key rotation. */
     record PublishKey(NodeId node, InterfaceSlot plane, PublicKey key) implements InternalCommand {
         public PublishKey {
             Objects.requireNonNull(node);
@@ -207,9 +207,9 @@ public sealed interface InternalCommand extends Command.Internal {
     record RaiseLevel(int level) implements InternalCommand {}
 
     /**
-     * Starts a new epoch with a single manager after the quorum is lost. All other managers are removed, and any
-     * messages from them belong to the old epoch. Only the system actor submits this command, on the surviving
-     * manager's host.
+     * Recovers a cluster that has lost its quorum, continuing with a single manager in a new epoch. All other managers
+     * are removed, and any messages from them belong to the old epoch. Only the system actor submits this command, on
+     * the surviving manager's host.
      *
      * @param epoch the current epoch plus one, so that only one of two concurrent recoveries succeeds
      * @param survivor the manager that remains; in a restore, the manager that joins next
@@ -222,7 +222,8 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Re-encrypts the cluster's secrets with a new sealing key and distributes that key to the active managers.
+     * Replaces the key that encrypts the cluster's secrets, re-encrypting them with the new key. The new key is
+     * distributed to the active managers.
      *
      * @param generation the current generation plus one
      * @param secrets all secrets of the state by name, sealed with the new key
@@ -363,8 +364,8 @@ public sealed interface InternalCommand extends Command.Internal {
     }
 
     /**
-     * Atomically makes the nodes with a tag a tenant: switches to the hub topology and adds an ACL rule that lets those
-     * nodes reach each other. Idempotent.
+     * Creates a tenant, an isolated group of the nodes that have a given tag. It atomically switches to the hub
+     * topology and adds an ACL rule that lets those nodes reach each other. Idempotent.
      */
     record AddTenant(String tag) implements InternalCommand {
         public AddTenant {

@@ -105,7 +105,8 @@ final class KeyRotationHandler {
     }
 
     /**
-     * Returns the next phase, null if the rotation is complete, or the same phase if only the rotating node can end it.
+     * Returns the key rotation phase that follows a completed phase, or null if the rotation is finished. It returns
+     * the same phase if only the rotating node can end it.
      */
     private static @Nullable Phase afterSuccess(Phase from) {
         return switch (from) {
@@ -123,7 +124,10 @@ final class KeyRotationHandler {
         };
     }
 
-    /** Advances rotations that were waiting for others. Must be called after any change that can unblock them. */
+    /**
+     * Advances the key rotations that were waiting for other nodes' rotations. Must be called after any change that can
+     * unblock them.
+     */
     static void resumeWaiting(StateTransaction tx) {
         if (!anyRotation(tx, KeyRotation::usesSpare)) {
             moveAll(tx, Phase.WAITING, Phase.REKEY_SPARE);

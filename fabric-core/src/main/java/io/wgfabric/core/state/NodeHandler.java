@@ -65,8 +65,8 @@ final class NodeHandler {
     }
 
     /**
-     * Allows a node to renew its certificate as if it had just expired, by resetting the start time of the node's
-     * status.
+     * Allows a node to renew a long-expired certificate, as if the certificate had just expired. This resets the start
+     * time of the node's status.
      */
     static HandlerResult renew(StateTransaction tx, RenewNode command) {
         Node node = tx.nodes().get(command.node());

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether an actor is permitted to submit a command. The check runs inside the state machine, so an in-flight
- * command from a node or operator that has just been removed is also rejected.
+ * Checks whether a caller, such as an operator or a node, is permitted to submit a command. The check runs inside the
+ * state machine, so an in-flight command from a node or operator that has just been removed is also rejected.
  *
  * <p>A node can change only itself, and a token holder can only join. Operators and managers can change everything
  * except keys, pools and operators, which require an admin. Internal steps, such as bootstrap and advancing a rotation,
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class PermissionChecker {
 
     /**
-     * The subject of a command and the actors that are allowed to submit it.
+     * The target of a command and the kinds of caller that are allowed to submit the command.
      *
      * @param access the minimum access level of an operator; managers have {@link AccessLevel#OPERATOR}
      * @param managers whether managers are allowed regardless of {@code access}

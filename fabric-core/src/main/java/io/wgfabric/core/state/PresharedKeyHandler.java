@@ -18,12 +18,12 @@ import java.util.TreeSet;
 public final class PresharedKeyHandler {
     private static final String PREFIX = "preshared-key-";
 
-    /** The maximum size of a sealed secret, in bytes. */
+    /** The maximum size of an encrypted PSK secret, in bytes. */
     private static final int MAX_BYTES = 8192;
 
     private PresharedKeyHandler() {}
 
-    /** Returns the name under which the secret of the given generation is stored. */
+    /** Returns the name under which the given version (generation) of the PSK secret is stored. */
     public static String secretName(int generation) {
         return PREFIX + generation;
     }
@@ -71,20 +71,21 @@ public final class PresharedKeyHandler {
     }
 
     /**
-     * Returns the keys of a joining node with the active PSK generation, ignoring any generation that the node
-     * supplied.
+     * Returns a joining node's keys, set to use the active version (generation) of the PSK secret. Any generation that
+     * the node supplied is ignored.
      */
     static NodeKeys withActiveGeneration(StateTransaction tx, NodeKeys keys) {
         return keys.withGeneration(activeGeneration(tx));
     }
 
-    /** Returns the PSK generation for newly published keys, or 0 if PSKs are disabled. */
+    /** Returns the version (generation) of the PSK secret for new WireGuard keys, or 0 if PSKs are disabled. */
     static int activeGeneration(StateTransaction tx) {
         return tx.cluster == null ? 0 : tx.cluster.presharedKeys().activeGeneration();
     }
 
     /**
-     * Deletes the secrets that no key refers to. Must be called after any change that can remove the last reference.
+     * Deletes the PSK secrets that no node's WireGuard key uses anymore. Must be called after any change that can
+     * remove the last reference.
      */
     static void deleteUnusedSecrets(StateTransaction tx) {
         TreeSet<String> unused = new TreeSet<>();

@@ -13,11 +13,11 @@ import java.util.TreeMap;
 import org.pcollections.TreePMap;
 
 /**
- * Handles sealing key rotation. A rotation must re-encrypt every secret and wrap the new key for exactly the active
- * managers.
+ * Handles the rotation of the sealing key, which encrypts the cluster's secrets. A rotation must re-encrypt every
+ * secret and wrap the new key for exactly the active managers.
  */
 final class SealingKeyHandler {
-    /** The maximum size of a sealed secret or wrapped key, in bytes. */
+    /** The maximum size of an encrypted secret or encrypted key, in bytes. */
     private static final int MAX_BYTES = 8192;
 
     private SealingKeyHandler() {}

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * that has applied the previous step trusts what any other manager signs.
  */
 public final class SigningKeyHandler {
-    /** The maximum size of a sealed key, public key or certificate, in bytes. */
+    /** The maximum size of an encrypted private key, a public key or a certificate, in bytes. */
     private static final int MAX_BYTES = 8192;
 
     private SigningKeyHandler() {}
@@ -34,10 +34,7 @@ public final class SigningKeyHandler {
         return "authority-cross-" + generation;
     }
 
-    /**
-     * Returns the name under which a new CA's certificate for the netmap signing key is stored until that CA is
-     * activated.
-     */
+    /** Returns the storage name of the netmap signer certificate that a new, not yet active CA has issued. */
     private static String signerCertificateName(int generation) {
         return "authority-signer-" + generation;
     }
@@ -144,7 +141,7 @@ public final class SigningKeyHandler {
         return updateGenerations(tx, command.key(), generations.withOldRetired(tx.time), subject, detail);
     }
 
-    /** Makes the remaining CA the cluster's CA. */
+    /** Makes the new CA's certificate the cluster's CA certificate when the old CA is retired. */
     private static void replaceCa(StateTransaction tx, int generation) {
         String name = keyName(SigningKeyType.AUTHORITY, generation);
         tx.cluster = Objects.requireNonNull(tx.cluster).withCaCertificate(requirePublicKey(tx, name));

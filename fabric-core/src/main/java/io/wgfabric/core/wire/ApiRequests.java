@@ -60,7 +60,7 @@ public final class ApiRequests {
     /** The body of {@code PUT /v1/mesh/preshared-keys}. */
     public record SetPresharedKeysRequest(boolean on) {}
 
-    /** The body of {@code POST /v1/nodes/ID/keys}: the new public key of an interface slot during a key rotation. */
+    /** The body of {@code POST /v1/nodes/ID/keys}: a WireGuard interface's new public key during a key rotation. */
     public record PublishKeyRequest(InterfaceSlot plane, PublicKey key) {
         public PublishKeyRequest {
             Objects.requireNonNull(plane);
@@ -122,7 +122,11 @@ public final class ApiRequests {
             @Nullable String name,
             @Nullable String access,
             @Nullable Bytes secretHash) {
-        /** @throws IllegalArgumentException if a field is missing or invalid */
+        /**
+         * Converts this request to an operator.
+         *
+         * @throws IllegalArgumentException if a field is missing or invalid
+         */
         public Operator operator() {
             if (id == null || name == null || access == null || secretHash == null) {
                 throw new IllegalArgumentException(
@@ -155,7 +159,11 @@ public final class ApiRequests {
                             provider.recheck().toSeconds());
         }
 
-        /** @throws IllegalArgumentException if a field is missing or invalid */
+        /**
+         * Converts this request to identity provider settings.
+         *
+         * @throws IllegalArgumentException if a field is missing or invalid
+         */
         public IdentityProvider provider() {
             if (issuer == null
                     || client == null

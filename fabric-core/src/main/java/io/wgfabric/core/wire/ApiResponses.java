@@ -107,7 +107,7 @@ public final class ApiResponses {
     public record PolicyVersionsResponse(List<PolicyVersionInfo> versions) {}
 
     /**
-     * The predicted impact of an access policy.
+     * The predicted effect of a proposed access policy on the connectivity between nodes.
      *
      * @param failures the policy tests that fail; any failure causes the policy to be rejected
      * @param pairs the number of ordered node pairs
@@ -195,7 +195,7 @@ public final class ApiResponses {
     public record HealthResponse(String status) {}
 
     /**
-     * The response to a sealing key rotation.
+     * The response to a rotation of the key that encrypts the cluster's secrets.
      *
      * @param managers the managers that have the new key
      */

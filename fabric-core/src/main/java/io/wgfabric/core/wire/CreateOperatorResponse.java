@@ -6,8 +6,8 @@ import io.wgfabric.api.common.OperatorId;
 import java.util.List;
 
 /**
- * The response to creating an operator: everything that a credential file needs except the secret, which the client
- * already has.
+ * The API response to creating an operator (a user of the management API). It has everything that a credential file
+ * needs except the secret, which the client already has.
  *
  * @param access {@code viewer}, {@code operator} or {@code admin}
  * @param managers the {@code HOST:PORT} of each REST API

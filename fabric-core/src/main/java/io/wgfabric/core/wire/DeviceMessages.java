@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Request and response bodies of the device API. Their {@code toString} methods omit secrets. */
+/**
+ * Request and response bodies of the API for devices (WireGuard clients that run no agent). Their {@code toString}
+ * methods omit secrets.
+ */
 public final class DeviceMessages {
     private DeviceMessages() {}
 
@@ -93,7 +96,8 @@ public final class DeviceMessages {
     }
 
     /**
-     * A request to update the gateways. Omitted fields are unchanged; initially the managers are the gateways.
+     * A request to choose the gateway nodes through which devices connect, or to change their settings. Omitted fields
+     * are unchanged; initially the managers are the gateways.
      *
      * @param nodes the names or IDs of the gateway nodes
      * @param newKey true to generate a new gateway key, which invalidates every device's configuration
@@ -117,7 +121,7 @@ public final class DeviceMessages {
             List<NodeName> nodes, @Nullable GatewaySettings shared) {}
 
     /**
-     * A request to import an existing WireGuard server, which the gateways replace.
+     * A request to import an existing WireGuard server, so that the cluster's gateway nodes replace it.
      *
      * @param pools the subnets of the server's interface
      * @param addresses the server's own addresses in those subnets
@@ -187,7 +191,11 @@ public final class DeviceMessages {
         }
     }
 
-    /** @param presharedKey absent if the device has no PSK */
+    /**
+     * The WireGuard pre-shared key (PSK) of one device.
+     *
+     * @param presharedKey absent if the device has no PSK
+     */
     public record DeviceKey(NodeId device, @Nullable Bytes presharedKey) {
         @Override
         public String toString() {

@@ -6,7 +6,7 @@ import io.wgfabric.api.net.Endpoint;
 import java.util.Objects;
 
 /**
- * A gateway's report on its tunnel to one device.
+ * A gateway node's report on its tunnel to one device (a WireGuard client that runs no agent).
  *
  * @param endpoint the source address of the device's last packet
  * @param handshakeMillis the age of the latest handshake, capped at ten years

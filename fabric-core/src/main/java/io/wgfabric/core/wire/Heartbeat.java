@@ -47,23 +47,32 @@ public record Heartbeat(
         @Nullable String open,
         @Nullable ForwardingReport carrying) {
     /**
-     * The HTTP header that identifies an agent process by a self-chosen number, so that managers can detect cloned
-     * hosts.
+     * The HTTP header that carries an agent process's instance ID, which managers use to detect cloned hosts. Each
+     * process chooses its own ID.
      */
     public static final String PROGRAM_HEADER = "Fabric-Program";
 
-    /** The {@link #backend} of a node that runs without a WireGuard interface. */
+    /** The value reported as the WireGuard {@link #backend} by a node that has no WireGuard interface. */
     public static final String NO_TUNNEL = "none";
 
-    /** The maximum size of {@link #awaits}, which keeps heartbeats small during an outage. */
+    /**
+     * The maximum number of peers that a heartbeat lists as awaiting a handshake ({@link #awaits}). The limit keeps
+     * heartbeats small during an outage.
+     */
     public static final int MAX_AWAITED = 64;
 
-    /** The maximum size of {@link #pairs}, which keeps heartbeats small. */
+    /**
+     * The maximum number of per-tunnel status reports ({@link #pairs}) in one heartbeat. The limit keeps heartbeats
+     * small.
+     */
     public static final int MAX_PAIRS = 32;
 
     private static final int MAX_LENGTH = 64;
 
-    /** The maximum length of {@link #open}, in characters. */
+    /**
+     * The maximum length of the text that explains why a node does not enforce the access policy. It limits
+     * {@link #open}, in characters.
+     */
     public static final int MAX_REASON_LENGTH = 256;
 
     /** The length of a SHA-256 digest. */
@@ -97,7 +106,8 @@ public record Heartbeat(
     }
 
     /**
-     * The forwarding status of a gateway, or of a subnet router that has a standby.
+     * The status of the subnets and devices for which a node forwards traffic. Sent by gateways, and by subnet routers
+     * that have a standby.
      *
      * @param unreachable the node's subnets whose link is down
      * @param devices at most {@link #MAX_DEVICES} reports: devices with a new handshake first, then the others
@@ -141,7 +151,7 @@ public record Heartbeat(
         pairs = pairs == null ? null : List.copyOf(pairs);
     }
 
-    /** Creates a heartbeat without traffic statistics, pair reports or a CA generation. */
+    /** Creates a heartbeat that omits traffic statistics, per-tunnel reports and the issuing CA's version. */
     public Heartbeat(long epoch, Revision applied, Revision settled, String version, String backend, int peers) {
         this(epoch, applied, settled, version, backend, peers, null, null);
     }
@@ -178,7 +188,7 @@ public record Heartbeat(
                 null, null);
     }
 
-    /** Returns a copy without pair reports. */
+    /** Returns a copy of this heartbeat without the per-tunnel status reports. */
     public Heartbeat withoutPairs() {
         return pairs == null
                 ? this
@@ -193,8 +203,8 @@ public record Heartbeat(
     }
 
     /**
-     * Returns whether the node has converged on the given state version, ignoring tunnels to offline nodes, which catch
-     * up later.
+     * Returns whether all of the node's tunnels to online peers have converged on the given state version. Tunnels to
+     * offline nodes catch up later.
      */
     public boolean isConvergedAt(StateVersion target, Predicate<NodeId> isOffline) {
         boolean convergedWithOnline = awaits != null
@@ -204,7 +214,10 @@ public record Heartbeat(
         return convergedWithOnline || isConvergedAt(target);
     }
 
-    /** Returns a copy without the forwarding report, for a node from which none was requested. */
+    /**
+     * Returns a copy of this heartbeat without the report on traffic forwarding. Used for a node from which no report
+     * was requested.
+     */
     public Heartbeat withoutForwardingReport() {
         return new Heartbeat(
                 epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits, pairs,

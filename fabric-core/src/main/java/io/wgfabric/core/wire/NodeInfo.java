@@ -68,7 +68,8 @@ public record NodeInfo(
             @Nullable Instant statusUntil,
             @Nullable String by) {
         /**
-         * The prefix of the status cause of a node whose data directory was cloned. The suggested fix follows a colon.
+         * The text that starts a node's status explanation when two hosts use copies of its data directory. The
+         * suggested fix follows a colon.
          */
         public static final String CLONED_CAUSE_PREFIX = "runs in two places";
 
@@ -138,7 +139,8 @@ public record NodeInfo(
             @Nullable List<Prefix> standbyRoutes) {}
 
     /**
-     * The connection state of a device, whose {@code lastSeen} is its latest handshake.
+     * The connection state of a device (a WireGuard client that runs no agent). Its {@code lastSeen} is the time of its
+     * latest handshake.
      *
      * @param gateway the device's current gateway
      * @param endpoint the device's source address; absent before its first handshake

@@ -4,7 +4,7 @@ import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.security.Operator;
 
 /**
- * The public details of an operator, without any secret.
+ * The non-secret details of an operator (a user of the management API).
  *
  * @param access {@code viewer}, {@code operator} or {@code admin}
  */

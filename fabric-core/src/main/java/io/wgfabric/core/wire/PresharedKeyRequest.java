@@ -14,7 +14,7 @@ import java.util.Objects;
 public record PresharedKeyRequest(List<PeerPair> pairs) {
 
     /**
-     * Identifies the tunnel between two nodes on one interface slot.
+     * Identifies a tunnel whose pre-shared key is requested, by the WireGuard public keys of its two ends.
      *
      * @param generation the PSK generation, starting at 1; see {@link io.wgfabric.api.security.PresharedKeyState}
      * @param own the requesting node's public key

@@ -10,7 +10,11 @@ import java.util.List;
  */
 public record PresharedKeyResponse(List<IssuedKey> keys) {
 
-    /** @param key the 32-byte PSK */
+    /**
+     * The pre-shared key (PSK) that a manager issued for one tunnel.
+     *
+     * @param key the 32-byte PSK
+     */
     public record IssuedKey(PresharedKeyRequest.PeerPair pair, Bytes key) {
         @Override
         public String toString() {

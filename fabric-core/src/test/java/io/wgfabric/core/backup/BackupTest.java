@@ -78,7 +78,7 @@ class BackupTest {
         assertNotEquals(sealer.fingerprint(), other.fingerprint());
     }
 
-    /** A single flipped bit in the header or payload must prevent the restore. */
+    /** Verifies that a backup is rejected if any bit of its header or payload is flipped. */
     @Test
     void rejectsAnyModifiedByte() {
         for (int offset = 0; offset < file.length; offset += offset < 400 ? 1 : 97) {

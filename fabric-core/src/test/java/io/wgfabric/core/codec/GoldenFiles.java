@@ -14,9 +14,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Reads and checks golden files, which pin formats that must stay readable forever. Each holds one JSON document and a
- * newline. With {@code -Dgolden.write=true}, a missing file is created and the test still fails, so that the file gets
- * reviewed. Existing files are never overwritten.
+ * Reads and checks golden files: stored reference encodings that every later version must still read. Each holds one
+ * JSON document and a newline. With {@code -Dgolden.write=true}, a missing file is created and the test still fails, so
+ * that the file gets reviewed. Existing files are never overwritten.
  */
 final class GoldenFiles {
     private static final Path ROOT = Path.of("src/test/resources/golden");

@@ -137,7 +137,10 @@ class GoldenFormatTest {
         }
     }
 
-    /** Snapshots store command fingerprints, so they must be stable for a later version to recognize a retry. */
+    /**
+     * Verifies that the fingerprint (hash) of a command does not change between software versions. Snapshots store
+     * fingerprints, which a later version needs to recognize a retry.
+     */
     @Test
     void commandFingerprintIsStable() {
         assertEquals(
@@ -203,7 +206,10 @@ class GoldenFormatTest {
         assertEquals(List.of(), coverage.missing());
     }
 
-    /** Enum constants are serialized by name, so removing or renaming one makes existing logs unreadable. */
+    /**
+     * Verifies that no command rejection reason has been renamed or removed. Enum constants are serialized by name, so
+     * either would make existing logs unreadable.
+     */
     @Test
     void rejectionReasonNamesAreStable() {
         byte[] encoded = Json.mapper()

@@ -60,8 +60,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values stored in the golden files. A new command needs one entry in {@link #commands()} with every field set, and
- * another with every nullable field null.
+ * Sample commands, netmaps and other objects whose encodings are compared with the golden files. A new command needs
+ * one entry in {@link #commands()} with every field set, and another with every nullable field null.
  */
 public final class GoldenValues {
     public static final Instant TIME = Instant.parse("2026-01-02T03:04:05.678Z");
@@ -320,7 +320,10 @@ public final class GoldenValues {
                 CommandRegistry.requiredFeatureLevel(command) < FeatureLevels.CLUSTER_TIME ? null : LATER);
     }
 
-    /** Returns an envelope that names its proposer, as stored from feature level 4 on. */
+    /**
+     * Returns a command envelope that records which manager proposed the command. Envelopes are stored in this format
+     * from feature level 4 on.
+     */
     static CommandEnvelope envelopeWithProposer() {
         return envelope(new Command.SetTime()).proposedBy(NODE.text());
     }

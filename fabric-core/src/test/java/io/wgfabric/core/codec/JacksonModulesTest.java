@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.DatabindException;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Tests that application mappers discover the Jackson 2 and 3 modules and then match the fabric's JSON format. */
+/** Tests that an application's Jackson 2 or 3 mapper discovers our module and produces our JSON format. */
 class JacksonModulesTest {
     private final ObjectMapper jackson2 = new ObjectMapper().findAndRegisterModules();
     private final JsonMapper jackson3 = JsonMapper.builder().findAndAddModules().build();

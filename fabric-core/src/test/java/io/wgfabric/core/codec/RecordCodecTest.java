@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/** Tests that the types an agent uses are serialized without Jackson data binding, yet in the same format. */
+/** Tests that the agent's record codec produces the same JSON as Jackson data binding, without using it. */
 class RecordCodecTest {
     private static final CaCertificate CA = new CaCertificate(2, GoldenValues.bytes(9, 1), GoldenValues.bytes(9, 2));
 

@@ -92,7 +92,7 @@ class CertificateAuthorityTest {
         assertThrows(CryptoException.class, () -> CertificateAuthority.verifyCsr(Bytes.of(new byte[] {1, 2, 3})));
     }
 
-    /** The JDK's decoder throws an undocumented exception for an empty key. */
+    /** Verifies that the CA rejects an empty public key. The JDK's decoder throws an undocumented exception for it. */
     @Test
     void rejectsEmptyPublicKey() throws Exception {
         SubjectPublicKeyInfo emptyKey =

@@ -158,7 +158,7 @@ class JoinTokenCodecTest {
         return jws.getCompactSerialization();
     }
 
-    /** The tokens are signed with the cluster's key, so only the missing claim can cause the rejection. */
+    /** Verifies that a correctly signed join token is rejected if a required claim is missing. */
     @Test
     void rejectsMissingClaim() throws JoseException {
         String validClaims = token.claims().toJson();

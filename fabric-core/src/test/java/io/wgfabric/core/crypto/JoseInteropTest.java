@@ -34,7 +34,10 @@ import tools.jackson.databind.JsonNode;
 @Timeout(180)
 @Tag("interop")
 class JoseInteropTest {
-    /** The latest major version that runs on Node.js 18, which Debian 12 ships. */
+    /**
+     * The npm package and version of the JOSE library to test against. It is the latest major version that runs on
+     * Node.js 18, which Debian 12 ships.
+     */
     private static final String LIBRARY = "jose@5.10.0";
 
     private static final Path WORK_DIRECTORY = Path.of("target", "jose");

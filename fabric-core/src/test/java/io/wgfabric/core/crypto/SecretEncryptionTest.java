@@ -103,7 +103,7 @@ class SecretEncryptionTest {
         assertTrue(String.valueOf(thrown.getMessage()).contains("corrupt"));
     }
 
-    /** An earlier version of the software produced these ciphertexts. */
+    /** Verifies that secrets encrypted by an earlier version of the software can still be decrypted. */
     @Test
     void decryptsCiphertextsFromEarlierVersion() {
         byte[] seed = new byte[32];

@@ -63,7 +63,7 @@ class SignaturesTest {
         assertThrows(InvalidKeyException.class, () -> signature.initVerify(keys.getPublic()));
     }
 
-    /** Embedding the fabric must not change an application's default JCA providers. */
+    /** Verifies that using this library does not change an application's default JCA providers. */
     @Test
     void doesNotChangeDefaultProvider() throws GeneralSecurityException {
         Signatures.ed25519(0);

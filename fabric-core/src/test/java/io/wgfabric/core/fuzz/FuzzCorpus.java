@@ -31,8 +31,8 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Valid fuzzing inputs, signed once with discarded keys so that a seed mutates the same bytes on every run. Regenerate
- * them with {@code -Dfuzz.corpus.write=true} after a format change.
+ * The stored set of valid inputs that the fuzz tests mutate. They were signed once with discarded keys, so that a seed
+ * mutates the same bytes on every run. Regenerate them with {@code -Dfuzz.corpus.write=true} after a format change.
  *
  * @param tokenKey the SubjectPublicKeyInfo of the key that signed the token
  * @param delta a delta from the netmap that releases one node from quarantine and removes another

@@ -7,7 +7,11 @@ interface FuzzMutation {
     /** The maximum size of a mutated input in bytes, slightly above the largest allowed request body. */
     int MAX_BYTES = 80_000;
 
-    /** @param donor another valid input of the same type, from which fragments may be copied */
+    /**
+     * Returns a randomly corrupted copy of the input.
+     *
+     * @param donor another valid input of the same type, from which fragments may be copied
+     */
     byte[] mutate(Random random, byte[] input, byte[] donor);
 
     /** Returns a mutation that picks one of the arguments at random. Repeating an argument increases its weight. */

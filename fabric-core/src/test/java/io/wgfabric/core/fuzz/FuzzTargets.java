@@ -114,12 +114,15 @@ final class FuzzTargets {
                 new FuzzTarget("text", texts(), bytes, FuzzTargets::acceptsText));
     }
 
-    /** Returns a cluster with managers, peers, tokens for both roles, one rotating node and one quarantined node. */
+    /**
+     * Returns a sample cluster state for fuzzing. It has managers, peers, tokens for both roles, one node that is
+     * rotating its keys and one quarantined node.
+     */
     static FabricState state() {
         return populatedCluster().state;
     }
 
-    /** Returns the same cluster after one node was released from quarantine and another was removed. */
+    /** Returns the sample cluster state after one node was released from quarantine and another was removed. */
     static FabricState laterState() {
         TestStateMachine commands = populatedCluster();
         commands.apply(TestStateMachine.SYSTEM, new Command.ReleaseNode(NodeId.of(4)))
@@ -196,8 +199,8 @@ final class FuzzTargets {
     }
 
     /**
-     * Parses a certificate. One that is trusted must have the original signed content. The surrounding DER may differ,
-     * for example in the signature's unused-bit count, which the JDK ignores.
+     * Parses a fuzzed certificate and returns whether it is accepted. One that is trusted must have the original signed
+     * content. The surrounding DER may differ, for example in the signature's unused-bit count, which the JDK ignores.
      */
     private boolean acceptsCertificate(byte[] input) {
         X509Certificate certificate;
@@ -317,7 +320,7 @@ final class FuzzTargets {
         return accepted;
     }
 
-    /** Returns envelopes for the golden commands and for commands that are valid in this state. */
+    /** Returns encoded Raft log commands to fuzz: those in the golden files and some valid in the sample state. */
     private List<byte[]> envelopes() {
         List<byte[]> envelopes = golden("command");
         NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
@@ -346,8 +349,8 @@ final class FuzzTargets {
     }
 
     /**
-     * Applies any decodable envelope to the state machine. A rejection may change only the audit log and the request
-     * table.
+     * Decodes a fuzzed Raft log command and, if that succeeds, applies it to the state machine. A rejection may change
+     * only the audit log and the request table.
      */
     private boolean acceptsEnvelope(byte[] input) {
         CommandEnvelope envelope;

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests failover between two hubs that are both gateways for a phone and subnet routers for one site. */
+/** Tests failover between two nodes that both forward traffic for the same phone and the same subnet. */
 class FailoverPlannerTest {
     private static final NodeId FIRST = NodeId.of(1);
     private static final NodeId SECOND = NodeId.of(2);

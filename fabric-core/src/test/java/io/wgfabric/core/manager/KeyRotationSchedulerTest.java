@@ -114,7 +114,7 @@ class KeyRotationSchedulerTest {
                 due(now.plus(KeyRotationScheduler.RETRY_DELAY)).get(0));
     }
 
-    /** The retry delay does not apply to an attempt that was made for another PSK generation. */
+    /** Verifies that a new pre-shared key version makes a key rotation due at once, despite any retry delay. */
     @Test
     void newPskGenerationMakesKeysDueImmediately() {
         commands.apply(TestStateMachine.SYSTEM, new Command.SetMeshPolicy(MeshSettings.DEFAULT))

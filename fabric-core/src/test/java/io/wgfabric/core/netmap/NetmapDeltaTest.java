@@ -101,7 +101,7 @@ class NetmapDeltaTest {
         }
     }
 
-    /** A manager that samples the history at random intervals and publishes what it finds. */
+    /** A fake manager that publishes netmaps from a generated sequence, skipping revisions at random. */
     private static final class FakeManager {
         private final NetmapHistory history;
         private PublishedNetmap published;
@@ -129,7 +129,7 @@ class NetmapDeltaTest {
     }
 
     /**
-     * A node that alternates between two managers must have the correct netmap at every revision: either a delta
+     * Verifies that a node that gets deltas from two managers in turn always has the correct netmap. Either a delta
      * produces it, or the node detects a gap and fetches a full netmap.
      */
     @Test

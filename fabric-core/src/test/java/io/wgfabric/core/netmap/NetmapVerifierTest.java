@@ -45,7 +45,10 @@ class NetmapVerifierTest {
                 TestNetmaps.mesh(11, 4), verifier.applyDelta(current, line, 1).netmap());
     }
 
-    /** Given the protected header, any implementation of RFC 7515 and RFC 7797 can verify a delta. */
+    /**
+     * Verifies that a signed netmap delta is a standard JWS (RFC 7515 and RFC 7797). Any implementation can verify it,
+     * given the protected header.
+     */
     @Test
     void signedDeltaIsStandardJws() throws Exception {
         SignedDelta signed = SignedDelta.parse(line);
@@ -171,8 +174,8 @@ class NetmapVerifierTest {
     }
 
     /**
-     * The delta's revision range fits, but it was computed from different content, as happens when a change is
-     * reverted.
+     * Verifies that a delta computed from different netmap content is reported as a missed update. Its revision range
+     * fits, as happens when a change is reverted.
      */
     @Test
     void reportsGapForDigestMismatch() {

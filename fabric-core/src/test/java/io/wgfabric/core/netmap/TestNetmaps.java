@@ -42,7 +42,11 @@ public final class TestNetmaps {
         return new NetmapVerifier(CLUSTER, () -> TrustBundle.of(CA.certificate()), () -> NOW);
     }
 
-    /** @param version varies the member's keys */
+    /**
+     * Creates a netmap member for tests.
+     *
+     * @param version varies the member's keys
+     */
     static Member member(int number, int version) {
         return new Member(
                 NodeId.of(number),

@@ -95,7 +95,8 @@ class ClusterClockTest {
     }
 
     /**
-     * With two managers, each must use its own clock. Otherwise the correct one would issue itself an already expired
+     * Verifies that the time used for certificates stays within the range of a majority of manager clocks. With two
+     * managers, each must use its own clock. Otherwise the correct one would issue itself an already expired
      * certificate.
      */
     @Test

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** A log decorator that passes broadcast datagrams to a test instead of sending them. */
+/** A replicated log wrapper that passes broadcast datagrams to a test instead of sending them. */
 record DatagramCapturingLog(ReplicatedLog log, Consumer<byte[]> datagrams) implements ReplicatedLog {
     @Override
     public void start(Replica replica) {

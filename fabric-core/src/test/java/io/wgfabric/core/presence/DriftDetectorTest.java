@@ -127,7 +127,7 @@ class DriftDetectorTest {
         assertNull(detector.describe(NODE));
     }
 
-    /** A manager that gossips false heartbeats cannot override the node's own reports. */
+    /** Verifies that false heartbeats relayed by a manager cannot hide a netmap mismatch that a node reports. */
     @Test
     void gossipCannotHideDirectlyReportedDrift() {
         for (int i = 0; i < 20; i++) {

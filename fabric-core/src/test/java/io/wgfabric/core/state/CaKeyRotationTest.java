@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests CA rotation, which unlike other signing key rotations also replaces the certificates that the CA issued. */
+/** Tests rotation of the CA key, including replacement of the certificates that the old CA issued. */
 class CaKeyRotationTest {
     private static final Bytes SECRET = Bytes.of(new byte[] {1});
     private static final Bytes NEW_CA_CERT = Bytes.of(new byte[] {2});

@@ -40,8 +40,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that a single proposer's clock cannot advance the state's time, and that {@code SetTime} repairs timestamps
- * written by a wrong clock.
+ * Tests that one manager's wrong clock cannot advance the time recorded in the replicated state. Also tests that
+ * {@code SetTime} repairs timestamps written by a wrong clock.
  */
 class ClusterTimeHandlerTest {
     private static final Duration HOUR = Duration.ofHours(1);
@@ -90,7 +90,10 @@ class ClusterTimeHandlerTest {
         assertFalse(new String(StateCodec.encode(machine.state), StandardCharsets.UTF_8).contains("\"running\""));
     }
 
-    /** A stopped or jumping clock does not block commands, because stored outcomes expire by cluster uptime. */
+    /**
+     * Verifies that command results kept for deduplication expire by cluster uptime, not by wall-clock time. A stopped
+     * or jumping clock therefore does not block commands.
+     */
     @Test
     void storedOutcomesExpireByClusterUptime() {
         raiseLevel(FeatureLevels.CLUSTER_TIME);

@@ -57,11 +57,6 @@ class DeviceHandlerTest {
                 List.of(devices));
     }
 
-    /**
-     * Returns a device specification.
-     *
-     * @param addressesAndRoutes the device's addresses and subnet routes
-     */
     private static DeviceSpec device(int number, String... addressesAndRoutes) {
         return new DeviceSpec(
                 NodeId.of(number),

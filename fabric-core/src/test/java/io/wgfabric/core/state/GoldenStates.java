@@ -60,8 +60,8 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
- * The states from which the golden snapshot files are written. They are built by hand so that changes to command
- * handlers cannot affect them.
+ * Sample cluster states whose encoded snapshots are compared with the golden files. They are built by hand so that
+ * changes to command handlers cannot affect them.
  */
 public final class GoldenStates {
     private GoldenStates() {}
@@ -91,7 +91,7 @@ public final class GoldenStates {
         return states;
     }
 
-    /** Returns the base state, in the format that predates sealing key rotation. */
+    /** Returns the basic sample state, in the format from before the secret encryption key could be rotated. */
     public static FabricState baseState() {
         return baseState(SealingKeyState.INITIAL, TreePMap.empty());
     }
@@ -163,7 +163,10 @@ public final class GoldenStates {
                 base.nodes().plus(NODE, router).plus(peerId, defaultRouter));
     }
 
-    /** Returns a state with PSKs enabled, in which only one node's spare key has the newest generation. */
+    /**
+     * Returns a state with pre-shared keys enabled and a PSK rotation in progress. Only one node's spare key has the
+     * newest PSK generation.
+     */
     private static FabricState withPresharedKeys() {
         FabricState base = baseState();
         Node manager = Objects.requireNonNull(base.nodes().get(NODE));
@@ -175,7 +178,7 @@ public final class GoldenStates {
                 base.nodes().plus(NODE, manager.withKeys(keys.withKey(InterfaceSlot.MAIN, keys.main(), 1), LATER)));
     }
 
-    /** Returns a state with an access policy history whose first version has no policy. */
+    /** Returns a state with a history of access policy versions, the first of which is "no policy". */
     private static FabricState withPolicy() {
         FabricState base = baseState();
         Actor operator = new Actor(Actor.Kind.OPERATOR, OPERATOR.id().text(), "192.0.2.7");

@@ -83,7 +83,10 @@ class OperatorHandlerTest {
         assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(2), revoke(1))));
     }
 
-    /** A manager holds the sealing key, so admitting one is equivalent to granting admin access. */
+    /**
+     * Verifies that only an admin or a manager can let a new manager join. A manager holds the key that encrypts the
+     * cluster's secrets, so admitting one grants admin access.
+     */
     @Test
     void onlyAdminOrManagerCanAdmitManagers() {
         machine.apply(operator(1), create(2, "second", AccessLevel.OPERATOR)).orThrow();
@@ -107,7 +110,10 @@ class OperatorHandlerTest {
         machine.apply(operator(1), release).orThrow();
     }
 
-    /** Covers the case in which the only admin credential was lost with the first manager's disk. */
+    /**
+     * Verifies that a manager can create admin credentials but cannot revoke them. The only admin credential may have
+     * been lost with the first manager's disk.
+     */
     @Test
     void managerCanCreateButNotRevokeAdmins() {
         machine.apply(SYSTEM, machine.createToken(6, Role.MGMT, 1)).orThrow();

@@ -33,7 +33,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests how PSK generations are assigned to node keys and when their secrets are deleted. */
+/** Tests how pre-shared key versions are assigned to node keys, and when old PSK secrets are deleted. */
 class PresharedKeyHandlerTest {
     private static final Bytes SECRET = Bytes.of(new byte[61]);
 
@@ -154,7 +154,7 @@ class PresharedKeyHandlerTest {
         }
     }
 
-    /** A node supplies its keys, but the state machine assigns their PSK generation. */
+    /** Verifies that the state machine, not the joining node, chooses the pre-shared key version. */
     @Test
     void ignoresPskGenerationSuppliedByJoiningNode() {
         var join = TestStateMachine.joinNode(token, 7, Role.PEER);

@@ -16,7 +16,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that nodes' updates of themselves go to a separate audit log, so that they cannot evict administrative entries.
+ * Tests that the changes a node makes to its own record go to a separate audit log. They therefore cannot evict
+ * administrative entries.
  */
 class RoutineAuditLogTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.pcollections.TreePMap;
 
 /**
- * Tests that a sealing key rotation either re-encrypts all secrets and wraps the key for all active managers, or
- * changes nothing.
+ * Tests that rotating the sealing key, which encrypts the cluster's secrets, is all-or-nothing. It must re-encrypt all
+ * secrets and wrap the key for all active managers.
  */
 class SealingKeyHandlerTest {
     private static final Bytes OLD_SECRET = Bytes.of(new byte[] {1, 2, 3});

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
-/** Test helpers that copy a state with one part replaced. */
+/** Test helpers that copy a cluster state with one part replaced. */
 public final class TestStates {
     private TestStates() {}
 
@@ -43,8 +43,8 @@ public final class TestStates {
     }
 
     /**
-     * Returns the state after a command, with the revision, time, idempotency table and audit log reset to their
-     * previous values. Even a rejected command changes those.
+     * Returns the state after a command, without the bookkeeping changes that every command makes. The revision, time,
+     * idempotency table and audit log are reset to their previous values. Even a rejected command changes those.
      */
     public static FabricState withoutBookkeeping(FabricState after, FabricState before) {
         return new StateTransaction(after, before.revision(), before.time(), Actor.system("test"))

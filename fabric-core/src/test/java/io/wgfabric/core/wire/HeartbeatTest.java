@@ -23,7 +23,10 @@ class HeartbeatTest {
                 .isConvergedAt(new StateVersion(targetEpoch, new Revision(target)));
     }
 
-    /** A higher revision from a previous epoch must not allow an interface slot to be rekeyed. */
+    /**
+     * Verifies that a node with a netmap from before a cluster recovery never counts as up to date. A higher revision
+     * from a previous epoch must not allow an interface to be rekeyed.
+     */
     @Test
     void nodeInOldEpochIsNeverConverged() {
         assertFalse(convergedAt(1, 900, 2, 40));

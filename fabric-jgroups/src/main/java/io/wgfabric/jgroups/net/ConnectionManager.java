@@ -41,7 +41,7 @@ public final class ConnectionManager implements AutoCloseable {
 
     private static final long TICK_MILLIS = 100;
     private static final long RESOLVE_INTERVAL_MILLIS = 1000;
-    /** A connection that has not completed its handshake within this time is closed. */
+    /** The time allowed for a new connection to complete its handshake before it is closed. */
     private static final long HANDSHAKE_TIMEOUT_MILLIS = 3000;
     /** The maximum number of inbound connections awaiting a handshake; beyond it the oldest is evicted. */
     private static final int MAX_PENDING_HANDSHAKES = 32;
@@ -50,7 +50,7 @@ public final class ConnectionManager implements AutoCloseable {
     public interface Listener {
         void onFrame(String from, FrameType type, byte[] payload);
 
-        /** Called when a member connects, disconnects or announces its bootstrap ID. */
+        /** Called when a member connects, disconnects or announces the random ID of its cluster (bootstrap ID). */
         void onConnectivityChange();
     }
 
@@ -119,7 +119,10 @@ public final class ConnectionManager implements AutoCloseable {
         return connection;
     }
 
-    /** Evicts the oldest pending connection of the host with the most, if too many inbound handshakes are pending. */
+    /**
+     * Closes one inbound connection if too many are awaiting a handshake. It is the oldest one of the host that has the
+     * most.
+     */
     private void evictExcessHandshake() {
         Map<String, List<PeerConnection>> byHost = pendingHandshakes.stream()
                 .filter(pending -> pending.dialTarget() == null)
@@ -135,7 +138,7 @@ public final class ConnectionManager implements AutoCloseable {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
-    /** Runs a tick and logs any exception, which would otherwise cancel the periodic task. */
+    /** Runs the periodic connection maintenance and logs any exception, so that the timer keeps running. */
     private void safeTick() {
         try {
             tick();
@@ -285,7 +288,7 @@ public final class ConnectionManager implements AutoCloseable {
         return true;
     }
 
-    /** Notifies the listener that a connected member has announced its bootstrap ID. */
+    /** Notifies the listener that a connected member has announced the random ID of its cluster. */
     void onHandshakeUpdate() {
         listener.onConnectivityChange();
     }
@@ -414,7 +417,7 @@ public final class ConnectionManager implements AutoCloseable {
         return localHandshake.bootstrapId();
     }
 
-    /** Sets the bootstrap ID, unless it is already set, and announces it to all connected members. */
+    /** Sets the random ID of this member's cluster, unless already set, and sends it to all connected members. */
     public synchronized void setBootstrapId(long bootstrapId) {
         if (localHandshake.bootstrapId() == 0 && bootstrapId != 0) {
             localHandshake = localHandshake.withBootstrapId(bootstrapId);

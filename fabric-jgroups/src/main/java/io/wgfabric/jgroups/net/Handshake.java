@@ -26,7 +26,7 @@ public record Handshake(String group, String member, long incarnation, long boot
         return new Handshake(group, member, incarnation, id, host, port);
     }
 
-    /** Returns whether this is the sender's advertised address. */
+    /** Returns whether the given address is the one that the sender of this handshake advertises. */
     boolean listensOn(InetSocketAddress address) {
         return address.getPort() == port
                 && address.getAddress().getHostAddress().equals(host);

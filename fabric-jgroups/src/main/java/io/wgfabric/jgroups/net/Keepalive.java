@@ -6,35 +6,38 @@ package io.wgfabric.jgroups.net;
  * one, even if TCP is still retransmitting. Times are monotonic milliseconds. Not thread-safe.
  */
 final class Keepalive {
-    /** A ping is sent after this much time without inbound data. */
+    /** The time without inbound data after which a ping is sent. */
     private static final long IDLE_MILLIS = 1000;
 
     /**
-     * A pong is delayed by the timeout divided by this value, because another frame usually goes out first and serves
-     * as the reply.
+     * The divisor of the keepalive timeout that gives the delay before a pong is sent. Another frame usually goes out
+     * first and serves as the reply.
      */
     private static final int PONG_DELAY_DIVISOR = 4;
 
     /** The action that the connection should take after a keepalive check. */
     enum Action {
         NONE,
-        /** Received data has not been replied to yet. */
+        /** Send a pong, because received data has not been answered yet. */
         SEND_PONG,
-        /** The connection has been idle. */
+        /** Send a ping, because the connection has been idle. */
         SEND_PING,
-        /** The peer did not reply within the timeout. */
+        /** Close the connection, because the peer did not reply within the timeout. */
         CLOSE
     }
 
     private long lastReadAt;
     /** The time since which a reply has been outstanding, or -1 if none is. */
     private long awaitingReplySince = -1;
-    /** Counts of inbound reads, complete frames and pongs since the last reply. */
+    /**
+     * The number of socket reads since this end last replied. The next two fields count complete frames and pongs
+     * likewise.
+     */
     private int reads;
 
     private int frames;
     private int pongs;
-    /** The time of the first read since the last reply. */
+    /** The time at which the oldest data that this end has not yet answered was received. */
     private long replyOwedSince;
 
     Keepalive(long now) {
@@ -70,7 +73,7 @@ final class Keepalive {
         pongs = 0;
     }
 
-    /** Excludes time during which this process was paused, so that it does not count against the peer. */
+    /** Shifts the keepalive timers by the length of a local process pause, so that the peer is not timed out. */
     void excludePause(long millis) {
         lastReadAt += millis;
         replyOwedSince += millis;

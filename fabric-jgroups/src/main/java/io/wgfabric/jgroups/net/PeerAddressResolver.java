@@ -28,7 +28,7 @@ final class PeerAddressResolver {
 
     private static final long INITIAL_BACKOFF_MILLIS = 200;
     private static final long MAX_BACKOFF_MILLIS = 1000;
-    /** An address known only from gossip is forgotten after this many consecutive dial failures. */
+    /** The number of consecutive dial failures after which an address learned only from gossip is forgotten. */
     private static final int MAX_GOSSIP_FAILURES = 600;
 
     /** An address and its dial state. Confined to the event loop. */

@@ -31,7 +31,7 @@ public record TransportConfig(
         Function<X509Certificate[], Optional<String>> memberIdExtractor,
         Predicate<InetAddress> sourceFilter) {
 
-    /** Returns the initial handshake of a member, which has no bootstrap ID yet. */
+    /** Returns the first handshake message of a member, which does not yet include its cluster's random ID. */
     public Handshake handshake(String group, String member, long incarnation) {
         InetSocketAddress address = advertised == null ? bind : advertised;
         return new Handshake(group, member, incarnation, 0, address.getAddress().getHostAddress(), address.getPort());

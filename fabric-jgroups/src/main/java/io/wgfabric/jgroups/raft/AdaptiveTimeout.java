@@ -5,7 +5,10 @@ package io.wgfabric.jgroups.raft;
  * and returns to the minimum after a period without them.
  */
 final class AdaptiveTimeout {
-    /** The length of an observation window, in minimum timeouts. An observation counts for one to two windows. */
+    /**
+     * The length of the window in which delays are observed, as a multiple of the minimum timeout. An observation
+     * counts for one to two windows.
+     */
     private static final int WINDOW_TIMEOUTS = 100;
 
     private final long minMillis;
@@ -23,7 +26,7 @@ final class AdaptiveTimeout {
         return Math.max(minMillis, Math.max(windowMax, previousWindowMax));
     }
 
-    /** Returns whether the timeout can grow to this value. */
+    /** Returns whether the given duration is at most the maximum timeout. */
     boolean isWithinMax(long millis) {
         return millis <= maxMillis;
     }

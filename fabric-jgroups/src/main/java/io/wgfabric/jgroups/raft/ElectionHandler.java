@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * time, and live because a leader sends several heartbeats within the minimum timeout of any member.
  */
 final class ElectionHandler {
-    /** An election counts as failed if its leader is lost within this many minimum election timeouts. */
+    /** How long a leader must last for its election to count as successful, in minimum election timeouts. */
     private static final int MIN_STABLE_TIMEOUTS = 10;
-    /** An election takes two round trips: pre-vote and vote. */
+    /** The number of network round trips in an election: one for the pre-vote and one for the vote. */
     private static final int ROUND_TRIPS = 2;
 
     private static final long NEVER = Long.MIN_VALUE / 2;
@@ -32,25 +32,27 @@ final class ElectionHandler {
     private final Set<String> preVotes = new TreeSet<>();
     private final Set<String> votes = new TreeSet<>();
     /**
-     * Whether another member considers this one a voter and lacks entries that this one has. This member may not be a
-     * voter according to its own log: the leader that added it has failed, and so has the next leader, which reached
-     * only this member. No other member can be elected then, so this one campaigns and leads until it has committed
-     * (section 4.2.2 does the same for a voter that is being removed).
+     * Whether this member must campaign because a member with a less complete log considers it a voter. This member may
+     * not be a voter according to its own log: the leader that added it has failed, and so has the next leader, which
+     * reached only this member. No other member can be elected then, so this one campaigns and leads until it has
+     * committed (section 4.2.2 does the same for a voter that is being removed).
      */
     private boolean neededAsCandidate;
 
-    /** Whether this member yields to another pre-candidate in the same round. */
+    /** Whether this member is giving way to another member that started a pre-vote at the same time. */
     private boolean yielding;
 
     private long deadline = -1;
     private long lastLeaderContact = NEVER;
 
-    /** The term in which this incarnation requested votes and has not won, or 0. */
+    /** The term in which this process requested votes and has not yet won, or 0 if there is none. */
     private long candidateTerm;
 
     private long votesRequestedAt;
 
-    /** The last term known to have had a leader, when that leader was first seen, and its ID. */
+    /**
+     * The last term known to have had a leader. The next two fields hold when that leader was first seen, and its ID.
+     */
     private long lastLeaderTerm = -1;
 
     private long leaderElectedAt = NEVER;
@@ -59,7 +61,10 @@ final class ElectionHandler {
     /** The last term whose election was triggered by a leadership transfer. */
     private long transferTerm;
 
-    /** The leader that timed out, until it makes contact again, and the time of its last contact. */
+    /**
+     * The ID of the leader that last timed out, or null once it makes contact again. The next field holds the time of
+     * its last contact.
+     */
     private @Nullable String suspectedLeader;
 
     private long suspectedLeaderContact;
@@ -71,7 +76,7 @@ final class ElectionHandler {
         this.campaignTimeout = new AdaptiveTimeout(core.settings);
     }
 
-    /** Ages the adaptive timeouts, and starts the timer on the first step, before which there is no clock. */
+    /** Updates the adaptive timeouts for the current time, and starts the election timer on the first call. */
     void beginStep() {
         leaderTimeout.advance(core.now);
         campaignTimeout.advance(core.now);
@@ -120,8 +125,8 @@ final class ElectionHandler {
     }
 
     /**
-     * Records a heartbeat gap of a leader that turned out to be alive. Gaps beyond the maximum timeout indicate a
-     * partition and are ignored.
+     * Raises the leader timeout to cover an observed delay between two heartbeats of a live leader. Gaps beyond the
+     * maximum timeout indicate a partition and are ignored.
      */
     private void recordLeaderGap(long millis) {
         if (leaderTimeout.isWithinMax(millis)) {

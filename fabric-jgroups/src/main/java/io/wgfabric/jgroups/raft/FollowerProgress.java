@@ -25,22 +25,25 @@ final class FollowerProgress {
     boolean heartbeatDue = true;
     /** The time of the follower's last response. */
     long lastContact;
-    /** The time at which the follower last confirmed a round. A voter on probation responds without confirming. */
+    /**
+     * The time at which the follower last acknowledged a heartbeat round, confirming this leader. A voter on probation
+     * responds without confirming.
+     */
     long confirmedAt;
     /** The latest heartbeat round that the follower has confirmed. */
     long confirmedRound;
-    /** The highest commit index sent to the follower that it could use. */
+    /** The highest commit index sent to the follower, counting only entries that the follower could commit. */
     long sentCommit;
-    /** The index that the follower is waiting for; it is notified as soon as that index commits. */
+    /** The log index whose commit the follower is waiting for and must be told about immediately. */
     long awaitedIndex;
 
-    /** The index of the last no-op appended to readmit the follower after it lost its disk. */
+    /** The index of the last no-op entry appended so that the follower can vote again after losing its disk. */
     long readmitIndex;
 
     SnapshotMeta snapshot = SnapshotMeta.NONE;
     long chunkOffset;
     long chunkSentAt;
-    /** The time in milliseconds after which an unacknowledged chunk is resent. */
+    /** The time in milliseconds after which an unacknowledged snapshot chunk is resent. */
     long chunkTimeout;
 
     boolean chunkOutstanding;

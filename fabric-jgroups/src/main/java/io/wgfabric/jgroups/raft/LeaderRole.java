@@ -70,8 +70,8 @@ final class LeaderRole {
     }
 
     /**
-     * Appends the no-op requested by a voter that restarted with an empty disk, at most one at a time (see
-     * {@link VoterProbation}).
+     * Appends the no-op entry that a voter needs in order to vote again after restarting with an empty disk. At most
+     * one is pending at a time; see {@link VoterProbation}.
      */
     void handleReadmit(String member, long token) {
         FollowerProgress peer =

@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogReplicator {
     /**
-     * The leader stops retaining entries and snapshots for a follower after this many election timeouts without
-     * progress.
+     * The number of election timeouts without progress after which a follower counts as stalled. The leader then stops
+     * retaining entries and snapshots for it.
      */
     private static final int STALLED_FOLLOWER_TIMEOUTS = 100;
 
-    /** The leader is idle when its log has not grown for this many election timeouts. */
+    /** The number of election timeouts without a new log entry after which the leader counts as idle. */
     private static final int IDLE_TIMEOUTS = 10;
 
     /** The snapshot that is being sent to followers. */
@@ -34,18 +34,21 @@ final class LogReplicator {
     private final RaftCore core;
     private final TreeMap<String, FollowerProgress> peers = new TreeMap<>();
     private OutgoingSnapshot outgoingSnapshot = new OutgoingSnapshot(SnapshotMeta.NONE, 0);
-    /** When a follower last requested a new snapshot chunk, and whether any follower has received one. */
+    /**
+     * The time at which a follower last requested a new snapshot chunk. The next field records whether any follower has
+     * received one.
+     */
     private long snapshotProgressAt = Long.MIN_VALUE / 2;
 
     private boolean chunkDelivered;
     private long lastHeartbeat;
 
-    /** The last log index at the previous tick, and the time at which it last changed. */
+    /** The last log index as of the previous tick. The next field holds the time at which it last changed. */
     private long lastIndex;
 
     private long lastAppendAt;
 
-    /** The heartbeat round whose latency is being measured (0 if none), and its start time. */
+    /** The heartbeat round whose latency is being measured, or 0 if none. The next field holds its start time. */
     private long timedRound;
 
     private long timedRoundStart;
@@ -163,8 +166,8 @@ final class LogReplicator {
     }
 
     /**
-     * Returns the index after which entries must be retained for the snapshot in transit and for followers that are
-     * catching up from one.
+     * Returns the index after which log entries must be kept for followers that catch up from a snapshot. This includes
+     * the snapshot in transit.
      */
     long retainAfterIndex() {
         long index =

@@ -35,7 +35,9 @@ public final class RaftCore {
         LEADER
     }
 
-    /** The heartbeat round that precedes a leader's first round; it never confirms leadership. */
+    /**
+     * The placeholder for "no heartbeat round", which never confirms leadership. It precedes a leader's first round.
+     */
     static final long NO_ROUND = 0;
 
     final String self;
@@ -46,12 +48,18 @@ public final class RaftCore {
     final LeaderRole leaderRole;
     final FollowerRole followerRole;
 
-    /** Configurations by log index. The first is the snapshot's (possibly empty); the last is active. */
+    /**
+     * The voter configurations, keyed by the log index at which each takes effect. The first is the snapshot's
+     * (possibly empty); the last is active.
+     */
     final TreeMap<Long, VoterConfiguration> configurations = new TreeMap<>();
 
     Role role = Role.FOLLOWER;
     long term;
-    /** The last term that an earlier incarnation may have led. This incarnation led no term up to and including it. */
+    /**
+     * The last term in which this member may have been the leader before its most recent restart. This incarnation led
+     * no term up to and including it.
+     */
     private long startTerm;
 
     @Nullable String vote;
@@ -61,7 +69,7 @@ public final class RaftCore {
     long commitIndex;
     /** The member's logical time in milliseconds. It starts at the first step and excludes process pauses. */
     long now;
-    /** The caller's clock at the last step. */
+    /** The clock reading that the caller passed to the previous {@code step} call, in milliseconds. */
     private long lastClockMillis;
 
     private boolean clockStarted;
@@ -225,9 +233,9 @@ public final class RaftCore {
     }
 
     /**
-     * Rejects a request from an earlier term with the current term; otherwise a member with a higher term could never
-     * rejoin. The response carries no round: the sender may be the leader of the new term by now, with rounds reset by
-     * a restart, and a response to its old request must not confirm its reads (section 6.4).
+     * Rejects a request from an earlier term, replying with the current term. Otherwise a member with a higher term
+     * could never rejoin. The response carries no round: the sender may be the leader of the new term by now, with
+     * rounds reset by a restart, and a response to its old request must not confirm its reads (section 6.4).
      */
     private void rejectStaleTerm(String from, RaftMessage message) {
         if (message instanceof VoteRequest request) {

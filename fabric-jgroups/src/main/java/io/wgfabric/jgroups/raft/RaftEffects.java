@@ -5,10 +5,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The output of one step of the Raft core, which the caller must execute in order. The order is: install the snapshot,
- * persist term and vote, send the {@link #earlyMessages} messages, append and sync the entries, send {@link #messages}
- * and snapshot chunks, apply committed entries, deliver query results. None of {@code messages} may be sent before the
- * writes are durable.
+ * The disk writes, messages and committed entries that one step of the Raft core produces. The caller must execute them
+ * in order. The order is: install the snapshot, persist term and vote, send the {@link #earlyMessages} messages, append
+ * and sync the entries, send {@link #messages} and snapshot chunks, apply committed entries, deliver query results.
+ * None of {@code messages} may be sent before the writes are durable.
  */
 public final class RaftEffects {
 
@@ -22,7 +22,7 @@ public final class RaftEffects {
     public record SnapshotChunk(String to, long term, long round, SnapshotMeta meta, long size, long offset) {}
 
     /**
-     * The term, vote and probation flag of a member, which are persisted atomically.
+     * The atomically persisted Raft state: term, vote, and whether voting is suspended (probation).
      *
      * @param probation whether the member started with an empty disk and may not vote yet
      */
@@ -36,7 +36,7 @@ public final class RaftEffects {
     @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
     public record SnapshotInstall(SnapshotMeta meta, byte[] data, boolean keepsLog) {}
 
-    /** A proposal that the core rejected; this event will never append its command. */
+    /** A proposed command that the Raft core rejected without appending it to the log. */
     public record RejectedProposal(RaftEvent.Proposal proposal, RejectReason reason) {}
 
     /** The result of a {@link RaftEvent.MembershipChange} or {@link RaftEvent.ReadIndexRequest}. */
@@ -89,8 +89,8 @@ public final class RaftEffects {
     }
 
     /**
-     * Returns the leader's append requests. They may be sent in parallel with its own log write (section 10.2.1), once
-     * term and vote are persisted.
+     * Returns the leader's append requests, which may be sent before its own log write completes. They may be sent in
+     * parallel with its own log write (section 10.2.1), once term and vote are persisted.
      */
     public List<OutboundMessage> earlyMessages() {
         return earlyMessages;

@@ -17,13 +17,16 @@ public record RaftEntry(long index, long term, Kind kind, long origin, long requ
     /** The type of a log entry. The codes are part of the disk and wire formats and must not change. */
     public enum Kind {
         /**
-         * Appended by a new leader so that it can commit entries from earlier terms (dissertation sections 3.6.2 and
-         * 6.4).
+         * An empty entry that a new leader appends so that it can commit entries from earlier terms. See dissertation
+         * sections 3.6.2 and 6.4.
          */
         NOOP(0),
         COMMAND(1),
         CONFIGURATION(2),
-        /** An internal command of upstream jgroups-raft, stored only through its log interface. */
+        /**
+         * An entry that holds an internal command of the jgroups-raft library. It is stored only through that library's
+         * log interface.
+         */
         INTERNAL(3);
 
         private final int code;

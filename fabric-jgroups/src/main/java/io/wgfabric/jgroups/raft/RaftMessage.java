@@ -63,8 +63,8 @@ public sealed interface RaftMessage {
     record SnapshotResponse(long term, long round, long index, long offset) implements RaftMessage {}
 
     /**
-     * Requests a no-op entry from the leader on behalf of a voter that restarted with an empty disk. The entry carries
-     * the token as its origin, so that the voter can observe a commit that happened after its data loss.
+     * Asks the leader to append a no-op entry, so that a voter that lost its disk can safely vote again. The entry
+     * carries the token as its origin, so that the voter can observe a commit that happened after its data loss.
      */
     record ReadmitRequest(long term, long token) implements RaftMessage {}
 

@@ -45,7 +45,10 @@ public record RaftSettings(
         return new RaftSettings(300, 3, 60, 4096, 512 << 10, 32, 64 << 20, 1 << 30);
     }
 
-    /** Returns the heartbeat interval of an idle leader, which is the maximum allowed unless the timing is fixed. */
+    /**
+     * Returns the interval between heartbeats while the leader is idle. It is the maximum allowed, unless the timing is
+     * fixed.
+     */
     long idleHeartbeatMillis() {
         return electionDoublings == 0 ? heartbeatMillis : electionMillis / MIN_HEARTBEATS_PER_TIMEOUT;
     }

@@ -24,12 +24,15 @@ final class ReadIndexHandler {
         this.core = core;
     }
 
-    /** Returns the current heartbeat round, which every leader request carries and every response echoes. */
+    /**
+     * Returns the sequence number of the current heartbeat round, which followers echo to confirm the leader. Every
+     * request from the leader carries it.
+     */
     long round() {
         return round;
     }
 
-    /** Starts a heartbeat round that has no reads attached. */
+    /** Starts a new heartbeat round for which no read is waiting, and returns its sequence number. */
     long nextRound() {
         return ++round;
     }

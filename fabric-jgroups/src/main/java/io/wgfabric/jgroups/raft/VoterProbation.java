@@ -30,12 +30,12 @@ final class VoterProbation {
     private final RaftCore core;
     private final long token;
     private boolean active;
-    /** The current leader's term, and its commit index at first contact. */
+    /** The term of the current leader. The next field holds that leader's commit index at first contact. */
     private long leaderTerm;
 
     private long initialLeaderCommit;
     private long readmitSentAt = Long.MIN_VALUE / 2;
-    /** The index of the entry that carries the token, or 0. */
+    /** The index of the no-op entry whose commit lets this member vote again, or 0 if there is none. */
     private long tokenIndex;
 
     VoterProbation(RaftCore core, boolean active, long token) {
@@ -48,12 +48,12 @@ final class VoterProbation {
         return active;
     }
 
-    /** Returns the round to confirm in a response; none during probation. */
+    /** Returns the heartbeat round to confirm to the leader, or no round while this member may not vote. */
     long roundToConfirm(long round) {
         return active ? RaftCore.NO_ROUND : round;
     }
 
-    /** Returns the index to acknowledge in a response; only the commit index during probation. */
+    /** Returns the log index to acknowledge to the leader: only the commit index while voting is suspended. */
     long indexToAcknowledge(long matchIndex) {
         return active ? core.commitIndex : matchIndex;
     }
@@ -73,7 +73,8 @@ final class VoterProbation {
     }
 
     /**
-     * Ends probation for a new member, or requests readmission for a voter. Called after each accepted append request.
+     * Lifts the voting ban of a new member, or asks the leader to readmit a voter that lost its disk. Called after each
+     * accepted append request.
      */
     void advance(String leader) {
         boolean configurationKnown = core.commitIndex >= initialLeaderCommit
@@ -91,7 +92,8 @@ final class VoterProbation {
     }
 
     /**
-     * Ends probation once the token entry is committed and persisted, unless it has been overwritten in the meantime.
+     * Lets this member vote again once the no-op entry that it requested is committed and persisted. The entry must not
+     * have been overwritten in the meantime.
      */
     void endStep() {
         if (active && tokenIndex > 0 && tokenIndex <= Math.min(core.commitIndex, core.persistedIndex)) {

@@ -10,12 +10,12 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Executes the effects of the Raft core in the only safe order: acknowledgments are sent after the sync. No further
+ * Performs the disk writes and message sends that the Raft core requests, syncing before it acknowledges. No further
  * effects may be executed after an exception. Not thread-safe.
  */
 public final class EffectRunner {
 
-    /** Receives all effects other than disk writes. */
+    /** Receives the Raft core's outputs other than disk writes, such as messages and committed entries. */
     public interface Callbacks {
         /** Sends a message; delivery is not guaranteed. */
         void send(String to, RaftMessage message);

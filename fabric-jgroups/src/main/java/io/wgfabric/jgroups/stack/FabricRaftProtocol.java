@@ -57,7 +57,7 @@ public final class FabricRaftProtocol extends RAFT {
         raftId(self);
     }
 
-    /** Starts without calling RAFT's start method, which would open its own log and start its own thread. */
+    /** Starts this protocol without calling the superclass, which would open its own log and start a thread. */
     @Override
     public void start() {
         running = true;
@@ -228,7 +228,10 @@ public final class FabricRaftProtocol extends RAFT {
         return setAsync(buffer, offset, length, options);
     }
 
-    /** Reads through the log, like a write, because RAFT's own read path does not wait for a quorum. */
+    /**
+     * Performs a read by appending it to the Raft log like a write. The read path of jgroups-raft does not wait for a
+     * quorum.
+     */
     @Override
     public CompletableFuture<byte[]> getAsync(byte[] buffer, int offset, int length, @Nullable Options options) {
         return setAsync(buffer, offset, length, options);

@@ -33,8 +33,8 @@ final class JGroupsMessageFilter {
             (short) 94); // VERIFY_SUSPECT2
 
     /**
-     * The magic numbers of the allowed object payloads: lists of missing sequence numbers, and digests of received
-     * ones.
+     * The JGroups magic number (class ID) of a list of missing sequence numbers, an allowed payload. Digests of
+     * received sequence numbers are the other allowed object payload.
      */
     private static final short SEQNO_LIST = 15;
 

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogApplier implements Runnable {
     private static final System.Logger LOG = System.getLogger(LogApplier.class.getName());
-    /** A new snapshot is deferred while another is being sent, up to this multiple of the policy's limits. */
+    /**
+     * The factor by which the log may exceed the snapshot thresholds while a snapshot is being sent. Up to that point,
+     * a new snapshot is deferred.
+     */
     private static final int MAX_DEFERRAL_FACTOR = 4;
 
     /** The maximum size of entries queued for applying. Only entries already in flight can exceed it. */
@@ -253,7 +256,10 @@ public final class LogApplier implements Runnable {
         failures = 0;
     }
 
-    /** Schedules a retry. The failure is not fatal, because the log still contains everything in the snapshot. */
+    /**
+     * Schedules another attempt after a snapshot could not be written. The failure is not fatal, because the log still
+     * contains everything in the snapshot.
+     */
     private void onSnapshotFailed(IOException cause) {
         writingSnapshot = false;
         failures++;

@@ -31,9 +31,15 @@ import org.jspecify.annotations.Nullable;
  * until they time out, whereas reads fail earlier.
  */
 public final class PendingProposals {
-    /** The low bits of an attempt ID count the attempts, so that a late rejection cannot match a newer attempt. */
+    /**
+     * The number of low bits in a proposal's attempt ID that hold the retry counter. The counter prevents a late
+     * rejection from matching a newer attempt.
+     */
     private static final int ATTEMPT_BITS = 12;
-    /** Leaves room for the attempt bits and for 2<sup>51</sup> requests. */
+    /**
+     * The number of bits by which this process's unique ID is shifted right to get the first request ID. It leaves room
+     * for the attempt bits and for 2<sup>51</sup> requests.
+     */
     private static final int INITIAL_ID_SHIFT = 24;
 
     private static final long LAST_ATTEMPT = (1L << ATTEMPT_BITS) - 1;
@@ -59,7 +65,7 @@ public final class PendingProposals {
         final CompletableFuture<byte[]> future = new CompletableFuture<>();
         /** The term of the leader that the command was sent to, or 0 while it waits for a leader. */
         long sentTerm;
-        /** The ID of the latest attempt. */
+        /** The ID of the latest attempt to send this command to a leader. */
         long attemptId;
 
         long sentNanos;
@@ -197,7 +203,7 @@ public final class PendingProposals {
         }
     }
 
-    /** Returns the request ID that an attempt ID belongs to. */
+    /** Extracts a proposal's request ID from the ID of one attempt to send it. */
     static long requestIdOf(long attemptId) {
         return attemptId >>> ATTEMPT_BITS;
     }
@@ -308,8 +314,8 @@ public final class PendingProposals {
     }
 
     /**
-     * Fails the commands that an installed snapshot may include. Its entries are not applied individually, so their
-     * outcome is unknown.
+     * Fails the pending commands that a snapshot received from the leader may already include. Its entries are not
+     * applied individually, so their outcome is unknown.
      */
     void onSnapshotInstalled(SnapshotMeta meta) {
         pending.forEach((requestId, proposal) -> {
@@ -345,7 +351,7 @@ public final class PendingProposals {
         return !pending.isEmpty() || queries.hasPending() || leadership.leader() == null;
     }
 
-    /** Fails requests that have expired or have no leader to go to, and retries the others. */
+    /** Fails the requests that have timed out or have waited too long for a leader, and retries the others. */
     public void tick() {
         long now = nanoClock.getAsLong();
         if (leadership.leader() != null) {

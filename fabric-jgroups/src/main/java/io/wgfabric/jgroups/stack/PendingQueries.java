@@ -15,15 +15,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks reads and membership changes that await the leader's response, and passes other members' requests to the local
- * core. Thread-safe.
+ * Tracks linearizable reads and membership changes that await the Raft leader's response. Also passes other members'
+ * requests to the local Raft core. Thread-safe.
  */
 final class PendingQueries {
     private static final long RETRY_NANOS = 50_000_000;
     private static final long READ_RETRY_NANOS = 250_000_000;
     private static final long CHANGE_RETRY_NANOS = 4 * RETRY_NANOS;
 
-    /** The member and request ID to which a result is sent; used as the token in core events. */
+    /** The member and request ID to which the result of a query is sent. Used as the token in Raft core events. */
     record Requester(String member, long requestId) {}
 
     private final String self;
@@ -187,7 +187,7 @@ final class PendingQueries {
                                 + (lastRejection == null ? "" : "; last rejection: " + lastRejection)));
     }
 
-    /** Fails the queries that no leader can have executed. */
+    /** Fails the pending reads, and the membership changes that were never sent to a leader. */
     void rejectIfNoEffect(LogException cause) {
         for (PendingQuery query : pending.values()) {
             if (query.index < 0 && query.hasNoEffect()) {

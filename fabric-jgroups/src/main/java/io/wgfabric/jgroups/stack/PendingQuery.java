@@ -3,7 +3,9 @@ package io.wgfabric.jgroups.stack;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A read or membership change that is resent to the leader until it responds. Queries are idempotent. */
+/**
+ * A linearizable read or membership change that is resent to the Raft leader until it responds. Queries are idempotent.
+ */
 public final class PendingQuery {
 
     /** The type of a query. The codes are part of the wire format and must not change. */
@@ -31,7 +33,7 @@ public final class PendingQuery {
 
     /** The time of the next attempt. */
     volatile long nextAttemptNanos;
-    /** The index that must be applied locally, or -1 until the leader has responded. */
+    /** The log index that must be applied locally before the query completes, or -1 until the leader responds. */
     volatile long index = -1;
 
     /** Whether a leader may have received the query. */
@@ -46,7 +48,10 @@ public final class PendingQuery {
         this.deadlineNanos = deadlineNanos;
     }
 
-    /** Returns whether the query is known to have no effect, now or later. This is always true for a read. */
+    /**
+     * Returns whether this query cannot change the cluster, because it is a read or was never sent. This is always true
+     * for a read.
+     */
     boolean hasNoEffect() {
         return kind == Kind.READ || !sent;
     }

@@ -13,9 +13,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The daemon threads of a Raft member, each named after it. The {@code snapshot} thread writes snapshots, {@code timer}
- * expires and retries requests, and {@code callback} runs callers' callbacks and listeners. Other threads are created
- * with {@link #newThread}.
+ * Creates and owns the daemon threads of a Raft member. Each thread's name includes the member's ID. The
+ * {@code snapshot} thread writes snapshots, {@code timer} expires and retries requests, and {@code callback} runs
+ * callers' callbacks and listeners. Other threads are created with {@link #newThread}.
  */
 final class RaftExecutors {
     private static final System.Logger LOG = System.getLogger(RaftExecutors.class.getName());
@@ -62,8 +62,8 @@ final class RaftExecutors {
     }
 
     /**
-     * Runs a task periodically while it returns true, and again after each {@link #scheduleTick}. An idle member
-     * therefore has no timer running.
+     * Runs a task periodically until it returns false; {@link #scheduleTick} restarts it. An idle member therefore has
+     * no timer running.
      */
     void startTicking(long millis, BooleanSupplier onTick) {
         tickMillis = millis;

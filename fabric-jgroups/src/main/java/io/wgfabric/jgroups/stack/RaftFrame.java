@@ -8,9 +8,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A frame exchanged between the Raft logs of two members. It consists of a version (1 byte), a type (1 byte) and the
- * record's fields, big-endian, with the variable-length field last. Decoding instantiates only these records and never
- * uses Java serialization.
+ * A network message between two Raft members, such as a consensus message or a forwarded command. It consists of a
+ * version (1 byte), a type (1 byte) and the record's fields, big-endian, with the variable-length field last. Decoding
+ * instantiates only these records and never uses Java serialization.
  */
 public sealed interface RaftFrame {
 

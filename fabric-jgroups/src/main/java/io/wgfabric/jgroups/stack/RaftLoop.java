@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The main loop of the Raft thread: drains the mailbox, steps the core and executes the effects. Each batch needs one
- * append and one sync. Any error stops the loop permanently.
+ * The Raft thread's main loop: passes queued events to the Raft core and executes the resulting effects. Each batch
+ * needs one append and one sync. Any error stops the loop permanently.
  */
 final class RaftLoop implements Runnable, EffectRunner.Callbacks {
     private static final System.Logger LOG = System.getLogger(RaftLoop.class.getName());

@@ -34,8 +34,8 @@ public final class RaftNode implements ConnectionManager.Listener {
     private static final long TIMER_MILLIS = 10;
 
     /**
-     * How long to wait for connections before joining the JGroups channel, so that this member does not start in a
-     * singleton view.
+     * How long to wait for connections to other members before joining the JGroups channel. The wait prevents this
+     * member from starting in a JGroups view of its own.
      */
     private static final long VIEW_DISCOVERY_MILLIS = 500;
 

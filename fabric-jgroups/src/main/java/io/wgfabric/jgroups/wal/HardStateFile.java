@@ -6,9 +6,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file that stores a member's current term, its vote and the owner of the data. Term and vote are written
- * atomically and synced before any response is sent (dissertation section 3.8). The term never decreases, and a vote
- * never changes within a term. A new file marks the member as on probation, because it started without data.
+ * The file that stores a Raft member's term and vote, and the cluster and member that own the data. Term and vote are
+ * written atomically and synced before any response is sent (dissertation section 3.8). The term never decreases, and a
+ * vote never changes within a term. A new file marks the member as on probation, because it started without data.
  */
 final class HardStateFile {
     private static final int MAGIC = 0x57_47_56_31; // "WGV1"
@@ -60,7 +60,7 @@ final class HardStateFile {
         write(newTerm, newVote, false);
     }
 
-    /** Durably writes the term, vote and probation flag. */
+    /** Durably writes the term, the vote and the flag that suspends voting after a start with an empty disk. */
     void write(long newTerm, @Nullable String newVote, boolean onProbation) throws IOException {
         if (newTerm < term) {
             throw new IllegalArgumentException("term cannot decrease from " + term + " to " + newTerm);

@@ -26,10 +26,13 @@ final class SegmentFormat {
     private static final byte COMMIT = 2;
     private static final byte TRUNCATE = 3;
     private static final byte BASE = 4;
-    /** Terminates every frame, so that a complete frame never ends in zeros. */
+    /** The non-zero byte that terminates every frame, so that a complete frame never ends in zeros. */
     private static final byte END = 0x7f;
 
-    /** The size of a sync marker, which is smaller than any frame that contains a record. */
+    /**
+     * The size of a sync marker, an empty frame that shows that all earlier data was synced. It is smaller than any
+     * frame that contains a record.
+     */
     static final int SYNC_MARKER_BYTES = HEADER_BYTES + 1;
 
     private static final int ENTRY_HEADER_BYTES = 1 + 8 + 8 + 1 + 8 + 8 + 4;
@@ -46,7 +49,7 @@ final class SegmentFormat {
         void truncate(long from);
 
         /**
-         * Receives the base record that starts a segment.
+         * Receives a segment's first record, which holds the index and term that precede its entries.
          *
          * @param reset whether all earlier segments are discarded
          */

@@ -50,8 +50,8 @@ final class SegmentedLog implements Closeable {
     }
 
     /**
-     * Returns whether a crash occurred before the newest file's first frame was synced, in which case the previous file
-     * is the last segment.
+     * Returns whether a crash left the first frame of the newest segment file incomplete. In that case the previous
+     * file is the last segment.
      */
     private boolean hasTornFirstFrame(String newest) throws IOException {
         byte[] bytes = disk.read(newest);

@@ -79,8 +79,8 @@ public final class WriteAheadLog implements Closeable {
     }
 
     /**
-     * Reconciles the log with the snapshot, which may disagree after a crash. The snapshot wins: the log is reset if it
-     * does not reach the snapshot's index or has a different term there.
+     * Makes the log consistent with the latest snapshot; a crash can leave the two in disagreement. The snapshot wins:
+     * the log is reset if it does not reach the snapshot's index or has a different term there.
      */
     private void reconcileWithSnapshot() throws IOException {
         SnapshotStore.StoredSnapshot stored = snapshots.latest();
@@ -138,7 +138,10 @@ public final class WriteAheadLog implements Closeable {
         return ByteBuffer.wrap(bytes).getLong();
     }
 
-    /** Durably stores the bootstrap ID. Unlike the other methods, it may be called from any thread. */
+    /**
+     * Durably stores the random ID that was generated when the cluster was bootstrapped. Unlike the other methods, it
+     * may be called from any thread.
+     */
     public void saveBootstrapId(long bootstrapId) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(12).putLong(bootstrapId);
         DurableFiles.replace(

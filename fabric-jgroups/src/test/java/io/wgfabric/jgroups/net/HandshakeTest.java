@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 
 class HandshakeTest {
 
-    /** Managers of different versions exchange handshakes during a rolling upgrade. */
+    /**
+     * Verifies that the handshake's encoding matches the golden file. Managers of different versions exchange
+     * handshakes during a rolling upgrade.
+     */
     @Test
     void encodingMatchesGoldenFile() throws Exception {
         Handshake handshake = new Handshake("c-1.2", "m1", 0x0102030405060708L, -2, "10.0.0.1", 7800);

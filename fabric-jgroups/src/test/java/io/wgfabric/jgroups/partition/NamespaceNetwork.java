@@ -21,8 +21,8 @@ final class NamespaceNetwork implements AutoCloseable {
     private static final String PREFIX = "10.77.";
 
     /**
-     * Waits for the host's veth end, which can be created only once the namespace exists, then configures it and
-     * executes the program.
+     * The shell script that configures a simulated host's veth interface and then executes its program. It first waits
+     * for the interface, which can be created only once the namespace exists.
      */
     private static final String HOST_SCRIPT = "echo && read go && ip link set lo up && ip link set eth0 up"
             + " && ip addr add $0/30 dev eth0 && ip route add default via $1 && shift && exec \"$@\"";

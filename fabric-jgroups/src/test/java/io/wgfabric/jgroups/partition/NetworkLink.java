@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** A network link between two members, identified by number or position, with the lower one first. */
+/**
+ * A network link between two Raft members in a partition test. The members are identified by number or position, with
+ * the lower one first.
+ */
 record NetworkLink(int low, int high) {
 
     NetworkLink {
@@ -66,7 +69,10 @@ record NetworkLink(int low, int high) {
                 .sum();
     }
 
-    /** Returns all permutations of the interchangeable members, each mapping old to new positions from index 1. */
+    /**
+     * Returns all orderings of the members other than the Raft leader and the JGroups coordinator. Each maps old to new
+     * positions, starting at index 1.
+     */
     private static List<int[]> permutations(int members) {
         List<int[]> permutations =
                 new ArrayList<>(List.of(IntStream.rangeClosed(0, members).toArray()));

@@ -6,7 +6,8 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * The effect of one partition on writes at the members that can still reach the leader. Its string form is a table row.
+ * The write outage measured during one network partition, at the members that can still reach the leader. Its string
+ * form is a table row.
  *
  * @param members the cluster size
  * @param cut the links that were cut, by position; see {@link NetworkLink#partitionPatterns}
@@ -17,7 +18,10 @@ import java.util.stream.Collectors;
  */
 record PartitionResult(int members, List<NetworkLink> cut, Duration duration, Duration outage, Duration limit) {
     static final int LEADER = 1;
-    /** The position of the JGroups view coordinator, which is never the leader. */
+    /**
+     * The number that stands for the JGroups coordinator in a list of cut links. The coordinator is never the Raft
+     * leader.
+     */
     static final int COORDINATOR = 2;
 
     static final int FOLLOWER = 3;

@@ -11,8 +11,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Prints the longest write outage for each network partition that leaves a majority connected, and fails if the
- * cluster does not recover from one. Needs root.
+ * Tests that the cluster recovers from every network partition that leaves a majority connected. Also prints the
+ * longest write outage for each. Needs root.
  *
  * <p>{@code -Dbench.members} sets the size of the cluster, and {@code -Dbench.seconds} the length of each partition.
  */
@@ -39,7 +39,10 @@ final class PartitionSweepTest {
         }
     }
 
-    /** Cuts the link between two of three members, restores it, and then isolates the third member. */
+    /**
+     * Verifies that two members form a quorum again after their link is cut and restored. The test then isolates the
+     * third member.
+     */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
     void restoredLinkSustainsQuorum(int third, @TempDir Path directory) throws Exception {

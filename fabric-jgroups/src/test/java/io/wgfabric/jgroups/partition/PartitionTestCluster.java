@@ -28,7 +28,10 @@ import org.awaitility.core.ConditionTimeoutException;
 
 /** A test cluster whose members write continuously, each in its own network namespace, and report their status. */
 final class PartitionTestCluster implements AutoCloseable {
-    /** Longer than the maximum TCP retransmission timeout (RFC 6298 section 2.5: at least one minute; two on Linux). */
+    /**
+     * The maximum wait for the members to converge. It exceeds the maximum TCP retransmission timeout (RFC 6298 section
+     * 2.5: at least one minute; two on Linux).
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(150);
 
     private static final Duration STEADY_PERIOD = Duration.ofSeconds(2);
@@ -36,8 +39,7 @@ final class PartitionTestCluster implements AutoCloseable {
     private static final String UNKNOWN = "-";
 
     /**
-     * The number of commands by which a member may lag and still count as up to date, because writes continue during
-     * the check.
+     * The number of commands by which a member may lag and still count as up to date. Writes continue during the check.
      */
     private static final int MAX_LAG = 2 * LoadGeneratingMember.BURST_SIZE;
 
@@ -159,8 +161,9 @@ final class PartitionTestCluster implements AutoCloseable {
     }
 
     /**
-     * Moves leadership away from the coordinator, starts the writers, and waits until every member is up to date and
-     * writing without gaps. A later outage is then caused by the partition rather than by a busy machine.
+     * Starts the write load and waits until every member is up to date and writing without interruption. First moves
+     * Raft leadership away from the JGroups coordinator. A later outage is then caused by the partition rather than by
+     * a busy machine.
      */
     void awaitSteadyState() {
         awaitCondition(() -> isConverged(members.size()));
@@ -207,7 +210,7 @@ final class PartitionTestCluster implements AutoCloseable {
     }
 
     /**
-     * Retries a membership change on the current leader until there are this many voters; a new leader rejects it at
+     * Retries a membership change until the cluster has the given number of voters. A new leader rejects the change at
      * first.
      */
     private void changeMembership(String action, int target, int voters) {
@@ -243,7 +246,7 @@ final class PartitionTestCluster implements AutoCloseable {
                 .orElse(0);
     }
 
-    /** Cuts the links between these positions and observes writes for this duration. The links stay cut. */
+    /** Cuts the given network links and measures the write outage over the given duration. The links stay cut. */
     PartitionResult partition(List<NetworkLink> links, Duration duration, Duration limit) throws IOException {
         awaitCondition(() -> leader() != 0);
         Set<Integer> ordering = new LinkedHashSet<>(List.of(leader()));

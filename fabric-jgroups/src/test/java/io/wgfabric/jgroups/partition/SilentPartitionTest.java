@@ -23,7 +23,8 @@ class SilentPartitionTest {
     private static final Duration MAX_OUTAGE = Duration.ofSeconds(8);
 
     /**
-     * Longer than JGroups takes to change its view, so that the test also covers connections closed by a view change.
+     * How long each network partition lasts. It is longer than JGroups takes to change its view, so that the test also
+     * covers connections closed by a view change.
      */
     private static final Duration PARTITION_DURATION = Duration.ofSeconds(14);
 
@@ -53,7 +54,10 @@ class SilentPartitionTest {
         }
     }
 
-    /** The other three members are fully connected, and the coordinator still reaches one of them. */
+    /**
+     * Verifies that writes continue when the JGroups coordinator can reach only one other member. The other three
+     * members are fully connected.
+     */
     @Test
     void partitionedJGroupsCoordinatorDoesNotBlockWrites(@TempDir Path directory) throws Exception {
         try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, 4)) {

@@ -95,7 +95,10 @@ class ElectionTimingTest {
                 adaptive + " elections in five minutes with adaptive timing, " + fixed + " with fixed timing");
     }
 
-    /** Every upgrade transfers leadership. If that raised the election timeout, later outages would be longer. */
+    /**
+     * Verifies that losing a leader soon after a leadership transfer does not raise the election timeout. Every upgrade
+     * transfers leadership. If that raised the election timeout, later outages would be longer.
+     */
     @Test
     void losingLeaderAfterTransferDoesNotRaiseTimeout() {
         InMemoryRaftCluster cluster = new InMemoryRaftCluster(5, SETTINGS, 1, 4);
@@ -129,8 +132,8 @@ class ElectionTimingTest {
     }
 
     /**
-     * After a long pause, a member with adaptive timing waits for its leader; with fixed timing it campaigns
-     * immediately.
+     * Verifies that a member's own pause does not count toward its adaptive election timeout. With fixed timing, the
+     * member campaigns immediately after a long pause.
      */
     @Test
     void localPauseDoesNotCountTowardElectionTimeout() {

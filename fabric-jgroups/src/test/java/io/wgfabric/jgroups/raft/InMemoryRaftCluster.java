@@ -30,7 +30,10 @@ final class InMemoryRaftCluster {
         SnapshotMeta latestSnapshot = SnapshotMeta.NONE;
 
         @Nullable SnapshotMeta pinnedSnapshot;
-        /** The snapshot bandwidth of the node's link, and the time until which the link is busy. */
+        /**
+         * The bandwidth of the member's link for snapshots, in bytes per millisecond. The next field holds the time
+         * until which the link is busy.
+         */
         long bytesPerMilli = Long.MAX_VALUE;
 
         long busyUntil;
@@ -142,7 +145,10 @@ final class InMemoryRaftCluster {
         broadcastConnectivity();
     }
 
-    /** Makes every member take a snapshot of this size after this many entries, retaining none of them. */
+    /**
+     * Makes every member take a snapshot of the given size whenever the given number of entries is reached. The entries
+     * that a snapshot covers are discarded.
+     */
     void takeSnapshots(long entries, int bytes) {
         snapshotEvery = entries;
         snapshotBytes = bytes;

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 class PersistentPartitionTest {
     private static final RaftSettings SETTINGS = RaftSettings.defaults();
     /**
-     * The maximum time without a commit: an isolated leader steps down after two timeouts, the followers time out after
-     * up to two more, and then they hold an election.
+     * The longest time without a commit that the tests accept. An isolated leader steps down after two timeouts, the
+     * followers time out after up to two more, and then they hold an election.
      */
     private static final long MAX_OUTAGE_MILLIS = 5 * SETTINGS.electionMillis();
 

@@ -75,7 +75,10 @@ class RaftCoreTest {
         return messages.get(0);
     }
 
-    /** Elects the core with b's vote. Its no-op entry is persisted only locally. */
+    /**
+     * Makes the Raft core under test the leader, with a vote from member "b". Its no-op entry is persisted only
+     * locally.
+     */
     private void elect(RaftCore core) {
         step(core);
         now += 2 * SETTINGS.electionMillis();
@@ -88,7 +91,7 @@ class RaftCoreTest {
         step(core, new RaftEvent.LogPersisted(core.lastIndex()));
     }
 
-    /** Returns an elected leader whose no-op entry has been committed with b's acknowledgment. */
+    /** Returns a leader whose initial no-op entry has been acknowledged by member "b" and committed. */
     private RaftCore establishedLeader(PersistentState state) {
         RaftCore core = core(state);
         elect(core);
@@ -381,7 +384,10 @@ class RaftCoreTest {
                 rejectReason(step(soleVoter, new RaftEvent.MembershipChange("a", false, "last"))));
     }
 
-    /** A response to a request from an old term must not confirm reads if the same member leads a later term. */
+    /**
+     * Verifies that a response to a request from an old term does not confirm leadership for reads. The same member may
+     * lead a later term.
+     */
     @Test
     void responseToStaleTermConfirmsNoRound() {
         RaftCore core = core(state(5, null, initialConfiguration(ABC)));

@@ -81,7 +81,7 @@ final class RaftTranscriptTest {
         return Objects.requireNonNull(cores.get(id), id);
     }
 
-    /** Starts a core. Members later in the alphabet get longer election timeouts. */
+    /** Starts the Raft core of one member. Members later in the alphabet get longer election timeouts. */
     private void start(String id, PersistentState state) {
         cores.put(id, new RaftCore(id, SETTINGS, bound -> bound * (id.charAt(0) - 'a') / 4, state));
         cores.keySet().forEach(member -> step(member, new RaftEvent.ConnectivityChanged(Set.copyOf(cores.keySet()))));

@@ -40,8 +40,8 @@ class SlowSnapshotTransferTest {
     }
 
     /**
-     * Unacknowledged chunks are resent with backoff, so that they do not congest a slow link; a reconnect must reset
-     * it.
+     * Verifies that a reconnect resets the backoff for resending snapshot chunks. The backoff keeps unacknowledged
+     * chunks from congesting a slow link.
      */
     @Test
     void reconnectedMemberReceivesSnapshotWithoutBackoff() {

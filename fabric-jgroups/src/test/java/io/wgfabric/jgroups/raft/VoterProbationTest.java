@@ -40,7 +40,7 @@ class VoterProbationTest {
         return messages;
     }
 
-    /** Replicates the log of b, the leader of term 2. Entry 3 is not committed yet. */
+    /** Delivers the log of member "b", the leader of term 2, to the member under test. Entry 3 is not committed yet. */
     private RaftEffects catchUp() {
         return receive("b", new AppendRequest(2, 5, 0, 0, 2, List.of(INITIAL_CONFIGURATION, NOOP, COMMAND)));
     }
@@ -72,7 +72,10 @@ class VoterProbationTest {
         assertSame(Role.PRE_CANDIDATE, core.role());
     }
 
-    /** A rejected command would be proposed again, although it may already be in the log. */
+    /**
+     * Verifies that a member that lost its disk does not reject a proposal for a term that it may have led. A rejected
+     * command would be proposed again, although it may already be in the log.
+     */
     @Test
     void doesNotRejectProposalForTermItMayHaveLed() {
         catchUp();

@@ -2,7 +2,7 @@ package io.wgfabric.jgroups.scenario;
 
 import org.jspecify.annotations.Nullable;
 
-/** A client's request to one member, and its result. */
+/** A simulated client's request to one Raft member in a scenario test, and its result. */
 final class ClientRequest {
     private final String command;
     private boolean acknowledged;

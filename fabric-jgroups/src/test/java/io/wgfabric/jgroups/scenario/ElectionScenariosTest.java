@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 /** Tests leader election scenarios. Section numbers refer to Ongaro's dissertation. */
 class ElectionScenariosTest extends ScenarioTestBase {
 
-    /** The quorum is computed from the voters, whether they come from the log or from a snapshot (section 4.1). */
+    /**
+     * Verifies that the first member alone is not a quorum after it takes a snapshot and restarts. The quorum is
+     * computed from the voters, whether they come from the log or from a snapshot (section 4.1).
+     */
     @Test
     void s01_bootstrapMemberAloneIsNoQuorumAfterSnapshotAndRestart() {
         cluster().bootstrap("A", "B", "C");
@@ -30,7 +33,8 @@ class ElectionScenariosTest extends ScenarioTestBase {
     }
 
     /**
-     * An entry that is not on a quorum is never applied, and the configuration is restored from the log (section 4.1).
+     * Verifies that entries that never reached a quorum are not applied after a restart. The configuration is restored
+     * from the log (section 4.1).
      */
     @Test
     void s02_unreplicatedSuffixIsNotAppliedAfterRestart() {
@@ -53,7 +57,7 @@ class ElectionScenariosTest extends ScenarioTestBase {
         assertFalse(tail.isAcknowledged());
     }
 
-    /** A vote counts only in the term for which it was requested (section 3.4). */
+    /** Verifies that a vote counts only in the term for which it was requested (section 3.4). */
     @Test
     void s03_lateVoteFromEarlierTermIsIgnored() {
         cluster().bootstrap("A", "B", "C");
@@ -75,8 +79,8 @@ class ElectionScenariosTest extends ScenarioTestBase {
     }
 
     /**
-     * One thread owns the term, vote and log, so a vote cannot undo an entry that is acknowledged after it (section
-     * 3.6.1).
+     * Verifies that no acknowledged entry is lost when a vote request races with an append request. One thread owns the
+     * term, vote and log (section 3.6.1).
      */
     @Test
     void s04_voteRacingWithAppendLosesNoAcknowledgedEntry() {
@@ -98,7 +102,10 @@ class ElectionScenariosTest extends ScenarioTestBase {
         cluster().verify();
     }
 
-    /** Term and vote are persisted before responding, and the term never decreases (sections 3.4 and 3.8). */
+    /**
+     * Verifies that a member votes at most once per term, whichever disk write a crash interrupts. Term and vote are
+     * persisted before responding, and the term never decreases (sections 3.4 and 3.8).
+     */
     @Test
     void s05_votesOncePerTermDespiteCrashAtAnyDiskWrite() {
         for (int operation = 0; operation < 6; operation++) {
@@ -149,7 +156,8 @@ class ElectionScenariosTest extends ScenarioTestBase {
     }
 
     /**
-     * A candidate needs a quorum of its own latest configuration, not of a view or an old configuration (section 4.1).
+     * Verifies that an outdated voter configuration cannot let a minority elect a leader. A candidate needs a quorum of
+     * its own latest configuration, not of a JGroups view (section 4.1).
      */
     @Test
     void s06_staleConfigurationCannotElectMinorityLeader() {
@@ -173,8 +181,8 @@ class ElectionScenariosTest extends ScenarioTestBase {
     }
 
     /**
-     * A request with a stale term gets the current term in response, and elections do not depend on views (sections 3.3
-     * and 9.6).
+     * Verifies that a member whose term is higher than the leader's can rejoin the cluster. A request with a stale term
+     * gets the current term in response, and elections do not depend on JGroups views (sections 3.3 and 9.6).
      */
     @Test
     void s17_memberWithHigherTermRejoins() {

@@ -38,8 +38,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A scenario member that runs this project's Raft core on its write-ahead log. Effects are executed in the order that
- * {@link RaftEffects} requires.
+ * A Raft member for scenario tests that runs this project's Raft core and write-ahead log. Effects are executed in the
+ * order that {@link RaftEffects} requires.
  */
 final class FabricScenarioMember implements ScenarioMember {
     private static final RaftSettings SETTINGS = RaftSettings.defaults().withFixedTiming(300, 60);

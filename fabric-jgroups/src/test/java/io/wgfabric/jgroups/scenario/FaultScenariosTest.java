@@ -5,10 +5,13 @@ import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests scenarios with disk failures, process pauses and reads. Section numbers refer to Ongaro's dissertation. */
+/**
+ * Tests how Raft writes and reads behave under disk failures and process pauses. Section numbers refer to Ongaro's
+ * dissertation.
+ */
 class FaultScenariosTest extends ScenarioTestBase {
 
-    /** A leader halts when its disk is full, and the partial write does not count as stored (section 3.8). */
+    /** Verifies that a leader halts when its disk is full, and discards the partial write (section 3.8). */
     @Test
     @Tag("host")
     void s18_partialWriteOnFullDiskIsDiscarded() throws IOException {
@@ -33,7 +36,7 @@ class FaultScenariosTest extends ScenarioTestBase {
         }
     }
 
-    /** A leader halts on a disk error, and another member takes over (section 3.8). */
+    /** Verifies that a leader halts on a disk error and another member takes over (section 3.8). */
     @Test
     void s18_leaderWithFailedDiskIsReplaced() {
         cluster().bootstrap("A", "B", "C");
@@ -51,8 +54,8 @@ class FaultScenariosTest extends ScenarioTestBase {
     }
 
     /**
-     * A leader serves a read only after its leadership has been reconfirmed, and the read commits nothing (section
-     * 6.4).
+     * Verifies that a leader that was paused serves no stale reads. It serves a read only after its leadership has been
+     * reconfirmed, and the read commits nothing (section 6.4).
      */
     @Test
     void s19_pausedLeaderServesNoStaleReads() {
@@ -75,7 +78,7 @@ class FaultScenariosTest extends ScenarioTestBase {
         cluster().verify();
     }
 
-    /** A read must not acknowledge the pending writes that precede it (section 6.4). */
+    /** Verifies that a read on a leader without a quorum does not acknowledge pending writes (section 6.4). */
     @Test
     void t01_readWithoutQuorumAcknowledgesNoWrite() {
         cluster().bootstrap("A", "B", "C");

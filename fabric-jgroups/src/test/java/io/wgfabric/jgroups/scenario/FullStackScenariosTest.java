@@ -65,7 +65,8 @@ class FullStackScenariosTest {
     }
 
     /**
-     * The failed write halts the member, its caller gets an unknown outcome, and the other members elect a new leader.
+     * Verifies that a leader whose disk is full halts and that the other members elect a new leader. The caller of the
+     * write that failed gets an unknown outcome.
      */
     @Test
     @Tag("host")
@@ -101,7 +102,10 @@ class FullStackScenariosTest {
         }
     }
 
-    /** Forwarded commands keep their identity across leaders, so each one completes and none is applied twice. */
+    /**
+     * Verifies that commands forwarded to a leader that crashes all complete, and none is applied twice. They keep
+     * their identity across leaders.
+     */
     @Test
     void s20_forwardedCommandsCompleteAtMostOnceAfterLeaderCrash(@TempDir Path directory) throws Exception {
         RecordingReplica replicaOfB = new RecordingReplica();

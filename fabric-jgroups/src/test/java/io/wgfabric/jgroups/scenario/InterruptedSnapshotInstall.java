@@ -38,7 +38,10 @@ final class InterruptedSnapshotInstall {
         return contents;
     }
 
-    /** Returns the number of intermediate states. Call after the installation. */
+    /**
+     * Returns the number of directory states that a crash during the snapshot installation can leave. Call after the
+     * installation.
+     */
     int stateCount() throws IOException {
         return intermediateStates().size();
     }

@@ -34,7 +34,10 @@ final class InvariantChecker {
         }
     }
 
-    /** Checks State Machine Safety. The position counts only commands, not other log entries. */
+    /**
+     * Checks Raft's State Machine Safety property: all members apply the same command at each position. The position
+     * counts only commands, not other log entries.
+     */
     void onApplied(String member, int position, String command) {
         if (position == history.size()) {
             history.add(command);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** Tests scenarios in which divergent Raft logs must converge. Section numbers refer to Ongaro's dissertation. */
 class LogRepairScenariosTest extends ScenarioTestBase {
 
-    /** Leaves A with a log suffix that no other member has, and elects B, which is unaware of it. */
+    /** Gives member A log entries that no other member has, then elects member B as the leader. */
     private void createStaleSuffix(String... tail) {
         cluster().bootstrap("A", "B", "C");
         cluster().hold("A", ANY, MessageType.APPEND);
@@ -26,8 +26,8 @@ class LogRepairScenariosTest extends ScenarioTestBase {
     }
 
     /**
-     * The acknowledged index and the commit index cover only what a request has verified, never the whole log (section
-     * 3.5).
+     * Verifies that a heartbeat does not commit unreplicated entries left by an earlier leader. The acknowledged index
+     * and the commit index cover only what a request has verified (section 3.5).
      */
     @Test
     void s07_heartbeatDoesNotCommitOldLeadersSuffix() {
@@ -44,7 +44,7 @@ class LogRepairScenariosTest extends ScenarioTestBase {
         cluster().verify();
     }
 
-    /** Every entry in a batch is checked for conflicts, not just the first (section 3.5). */
+    /** Verifies that every entry in a resent batch is checked for conflicts, not just the first (section 3.5). */
     @Test
     void s08_resentBatchReplacesConflictingSuffix() {
         cluster().bootstrap("A", "B", "C");
@@ -76,7 +76,10 @@ class LogRepairScenariosTest extends ScenarioTestBase {
         cluster().verify();
     }
 
-    /** A follower verifies the entries up to the leader's commit index before it commits them (section 3.5). */
+    /**
+     * Verifies that a higher commit index from the leader does not make a follower commit stale entries. The follower
+     * first verifies the entries up to that index (section 3.5).
+     */
     @Test
     void s09_higherCommitIndexDoesNotCommitStaleSuffix() {
         createStaleSuffix("tail");
@@ -92,7 +95,10 @@ class LogRepairScenariosTest extends ScenarioTestBase {
         cluster().verify();
     }
 
-    /** A log mismatch does not truncate, and a response refers only to its own request (section 3.5). */
+    /**
+     * Verifies that no acknowledged entry is lost if the leader crashes before appending to its own log. A log mismatch
+     * does not truncate, and a response refers only to its own request (section 3.5).
+     */
     @Test
     void s10_leaderCrashBeforeLocalAppendLosesNoAcknowledgedEntry() {
         cluster().bootstrap("A", "B", "C");
@@ -122,7 +128,10 @@ class LogRepairScenariosTest extends ScenarioTestBase {
         cluster().verify();
     }
 
-    /** A heartbeat response acknowledges nothing beyond the heartbeat's previous index (section 3.5). */
+    /**
+     * Verifies that a heartbeat response acknowledges only the entries that the heartbeat has matched. These end at the
+     * heartbeat's previous index (section 3.5).
+     */
     @Test
     void t24_heartbeatResponseDoesNotAcknowledgeWholeLog() {
         createStaleSuffix("tail 1", "tail 2", "tail 3");

@@ -6,7 +6,7 @@ import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.util.DefaultThreadFactory;
 import org.jgroups.util.Runner;
 
-/** The jgroups-raft RAFT protocol, driven by the test thread instead of its own but otherwise unchanged. */
+/** The jgroups-raft RAFT protocol, changed only so that the test thread runs its processing loop. */
 final class ManualRaftProtocol extends RAFT {
 
     ManualRaftProtocol() {

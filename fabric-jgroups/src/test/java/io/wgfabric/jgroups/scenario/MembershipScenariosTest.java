@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** Tests membership change scenarios. Section numbers refer to Ongaro's dissertation. */
 class MembershipScenariosTest extends ScenarioTestBase {
 
-    /** A removed member does not count toward a quorum, regardless of what it has acknowledged (section 4.1). */
+    /** Verifies that acknowledgments from a removed member do not count toward a quorum (section 4.1). */
     @Test
     void s14_acknowledgmentFromRemovedMemberDoesNotCount() {
         cluster().bootstrap("A", "B", "C", "D", "E");
@@ -31,8 +31,8 @@ class MembershipScenariosTest extends ScenarioTestBase {
     }
 
     /**
-     * Changes happen one at a time: a leader waits until the previous change and an entry of its own term are committed
-     * (section 4.1).
+     * Verifies that a new leader commits a pending voter addition before it starts a removal. A leader waits until the
+     * previous change and an entry of its own term are committed (section 4.1).
      */
     @Test
     void s15_newLeaderCommitsPendingAdditionBeforeRemoval() {
@@ -68,8 +68,9 @@ class MembershipScenariosTest extends ScenarioTestBase {
     }
 
     /**
-     * D has the most recent log but is not a voter according to it. A cannot be elected without D, and B lacks entries
-     * that A has, so D must lead briefly. Section 4.2.2 describes the same for a leader that is being removed.
+     * Verifies that a new member with the most recent log campaigns when no other member can be elected. D has the most
+     * recent log but is not a voter according to it. A cannot be elected without D, and B lacks entries that A has, so
+     * D must lead briefly. Section 4.2.2 describes the same for a leader that is being removed.
      */
     @Test
     void newMemberWithMostRecentLogUnblocksElection() {
@@ -94,8 +95,8 @@ class MembershipScenariosTest extends ScenarioTestBase {
     }
 
     /**
-     * A departing leader transfers leadership first, and stops once the others know of its removal (sections 3.10 and
-     * 4.2.2).
+     * Verifies that the cluster stays available after the leader removes itself. The leader transfers leadership first,
+     * and stops once the others know of its removal (sections 3.10 and 4.2.2).
      */
     @Test
     void s16_clusterStaysAvailableAfterLeaderRemovesItself() {
@@ -117,7 +118,7 @@ class MembershipScenariosTest extends ScenarioTestBase {
         cluster().crash(id);
     }
 
-    /** A learner must catch up while the leader is busy, not only when it is idle (section 4.2.1). */
+    /** Verifies that a learner catches up while the leader is busy with writes (section 4.2.1). */
     @Test
     void t06_learnerCatchesUpUnderLoad() {
         cluster().bootstrap("A");

@@ -166,19 +166,19 @@ final class ScenarioCluster implements AutoCloseable {
         network.stopHolding();
     }
 
-    /** Delivers the matching held messages, but not the messages that they trigger. */
+    /** Delivers the matching messages that the test was holding back, but not the messages that they trigger. */
     void release(String from, String to, ScenarioNetwork.MessageType... kinds) {
         network.removeHeld(from, to, kinds).forEach(this::deliverNow);
     }
 
-    /** Delivers the oldest matching held message. */
+    /** Delivers the oldest matching message that the test was holding back. */
     void releaseFirst(String from, String to, ScenarioNetwork.MessageType... kinds) {
         List<Envelope> all = network.removeHeld(from, to, kinds);
         network.putBack(all.subList(1, all.size()));
         deliverNow(all.get(0));
     }
 
-    /** Drops the matching held messages. */
+    /** Drops the matching messages that the test was holding back. */
     void dropHeld(String from, String to, ScenarioNetwork.MessageType... kinds) {
         network.removeHeld(from, to, kinds);
     }
@@ -200,7 +200,7 @@ final class ScenarioCluster implements AutoCloseable {
         network.heal();
     }
 
-    /** Sends each member its current view of the reachable members. */
+    /** Tells each running member which members it can currently reach. */
     private void updateViews() {
         for (String id : List.copyOf(running.keySet())) {
             List<String> reachable = new ArrayList<>();
@@ -282,14 +282,15 @@ final class ScenarioCluster implements AutoCloseable {
     // ---- elections
 
     /**
-     * Makes the first of these members campaign, with only this group taking part. Returns the elected leader, or null.
+     * Runs an election among only the given members, with the first of them as the candidate. Returns the elected
+     * leader, or null.
      */
     @Nullable String elect(String... group) {
         return elect(() -> {}, group);
     }
 
     /**
-     * Runs an election with a hook.
+     * Runs an election among the given members, and calls a hook while the votes are in flight.
      *
      * @param whileCollectingVotes runs once, after votes have been requested and before any arrives
      */
@@ -332,7 +333,10 @@ final class ScenarioCluster implements AutoCloseable {
         return null;
     }
 
-    /** Moves these members to the front of every view. Any order is possible after partitions merge. */
+    /**
+     * Moves the given members to the front of every JGroups membership list (view). Any order is possible after
+     * partitions merge.
+     */
     void moveToFrontOfView(String... first) {
         List<String> front = Arrays.asList(first);
         viewOrder.removeAll(front);

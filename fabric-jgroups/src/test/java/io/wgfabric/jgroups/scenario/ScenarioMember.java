@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 interface ScenarioMember {
 
     /**
-     * Updates this member's view of the network.
+     * Tells this member which members it can currently reach.
      *
      * @param reachable the reachable members, including this one, oldest first
      */

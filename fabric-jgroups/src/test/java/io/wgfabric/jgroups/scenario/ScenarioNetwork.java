@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The simulated network of a scenario, in which a message is in flight, held by the test or dropped by a partition. */
+/** A simulated network in which a Raft scenario test can deliver, hold back or drop each message. */
 final class ScenarioNetwork {
     static final String ANY = "*";
 

@@ -9,7 +9,8 @@ import org.junit.jupiter.api.Test;
 class SnapshotScenariosTest extends ScenarioTestBase {
 
     /**
-     * A leader that does not know the term before its first entry sends a snapshot instead of guessing (section 5.1).
+     * Verifies that log compaction on the leader does not make a follower truncate its log. A leader that does not know
+     * the term before its first entry sends a snapshot instead of guessing (section 5.1).
      */
     @Test
     void s11_leaderCompactionDoesNotTruncateFollowerLog() {
@@ -37,7 +38,7 @@ class SnapshotScenariosTest extends ScenarioTestBase {
         cluster().verify();
     }
 
-    /** A snapshot at or below the commit index is ignored, however late it arrives (section 5.1). */
+    /** Verifies that a delayed snapshot at or below the commit index is ignored (section 5.1). */
     @Test
     void s12_delayedDuplicateSnapshotDoesNotRollBackState() {
         cluster().bootstrap("A", "B", "C");
@@ -64,8 +65,8 @@ class SnapshotScenariosTest extends ScenarioTestBase {
     }
 
     /**
-     * State and log stay consistent whichever disk write a crash interrupts; the snapshot takes precedence (section
-     * 5.1).
+     * Verifies that state and log stay consistent if a crash interrupts a snapshot installation at any write. The
+     * snapshot takes precedence (section 5.1).
      */
     @Test
     void s13_snapshotInstallIsAtomicAcrossCrashes() {
@@ -92,7 +93,7 @@ class SnapshotScenariosTest extends ScenarioTestBase {
         assertTrue(operation > 3 && !crashed, "unexpected number of crash points: " + operation);
     }
 
-    /** A member that caught up from a snapshot still has it, and the later entries, after a restart (section 5.1). */
+    /** Verifies that an installed snapshot and the entries after it survive a restart (section 5.1). */
     @Test
     void t02_entriesAfterInstalledSnapshotSurviveRestart() {
         cluster().bootstrap("A");

@@ -20,9 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Runs the scenarios against upstream jgroups-raft 1.1.4 and asserts that it violates the documented invariant in each.
- */
+/** Verifies that the jgroups-raft 1.1.4 library violates the expected Raft invariant in each scenario. */
 class UpstreamRaftViolationsTest {
 
     @TestFactory
@@ -106,7 +104,7 @@ class UpstreamRaftViolationsTest {
         throw new AssertionError("expected upstream jgroups-raft to violate an invariant, but it passed");
     }
 
-    /** A request forwarded to a leader that then crashes never completes. */
+    /** Verifies that in jgroups-raft, a request forwarded to a leader that then crashes never completes. */
     @Test
     void s20_forwardedRequestHangsAfterLeaderCrash(@TempDir(factory = TmpfsTempDirFactory.class) Path directory) {
         try (ScenarioCluster cluster = new ScenarioCluster(directory, UpstreamScenarioMember::new)) {

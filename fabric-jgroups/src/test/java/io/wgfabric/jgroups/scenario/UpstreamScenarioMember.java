@@ -40,9 +40,9 @@ import org.jgroups.util.Util;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A scenario member that runs unmodified jgroups-raft: ELECTION, RAFT and REDIRECT on a FileBasedLog with fsync. A
- * protocol below them passes their messages to the test, and one above discards everything. The test supplies the views
- * and drives their threads.
+ * A Raft member for scenario tests that runs the unmodified jgroups-raft library. It uses ELECTION, RAFT and REDIRECT
+ * on a FileBasedLog with fsync. A protocol below them passes their messages to the test, and one above discards
+ * everything. The test supplies the views and drives their threads.
  */
 final class UpstreamScenarioMember implements ScenarioMember {
     private static final Logger JGROUPS_LOGGER = Logger.getLogger("org.jgroups");
@@ -316,7 +316,7 @@ final class UpstreamScenarioMember implements ScenarioMember {
         return raft.currentTerm();
     }
 
-    /** Proposes through REDIRECT, as users of jgroups-raft do. */
+    /** Proposes a command through the jgroups-raft REDIRECT protocol, which forwards it to the leader. */
     @Override
     public void propose(ClientRequest request) {
         byte[] bytes = request.command().getBytes(StandardCharsets.UTF_8);

@@ -29,7 +29,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests a follower's pending requests, with the network and the apply thread driven by the test. */
+/**
+ * Tests how a Raft follower tracks the requests that it forwards to the leader. The test drives the network and the
+ * apply thread.
+ */
 class PendingProposalsTest {
     private static final long ORIGIN = 77;
     private static final byte[] COMMAND = "command".getBytes(UTF_8);

@@ -74,7 +74,10 @@ class RaftFrameGoldenTest {
                         .toList());
     }
 
-    /** JGroups writes the class's magic number before every address. */
+    /**
+     * Verifies that a member address survives serialization and keeps its JGroups magic number (class ID). JGroups
+     * writes that number before every address.
+     */
     @Test
     void memberAddressRoundTripsWithStableMagicNumber() throws Exception {
         MemberAddress address = new MemberAddress("m1");

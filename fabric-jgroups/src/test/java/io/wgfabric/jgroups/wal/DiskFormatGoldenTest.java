@@ -58,7 +58,10 @@ class DiskFormatGoldenTest {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** The segment contains a base record, entries of every kind, a commit index and a truncation. */
+    /**
+     * Verifies that the encoding of a log segment matches the golden file. The segment contains a base record, entries
+     * of every kind, a commit index and a truncation.
+     */
     @Test
     void segmentMatchesGoldenFile() throws IOException {
         try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
@@ -81,7 +84,10 @@ class DiskFormatGoldenTest {
         }
     }
 
-    /** The segment that follows a snapshot from the leader discards all earlier segments. */
+    /**
+     * Verifies that the log segment written after a snapshot from the leader matches the golden file. That segment
+     * discards all earlier segments.
+     */
     @Test
     void segmentAfterSnapshotMatchesGoldenFile() throws IOException {
         RaftEntry after = new RaftEntry(101, 7, RaftEntry.Kind.COMMAND, 3, 4, text("after"));
@@ -103,8 +109,8 @@ class DiskFormatGoldenTest {
     }
 
     /**
-     * Version 1 segments have no sync markers, so an invalid last frame counts as corrupt unless part of it was never
-     * written.
+     * Verifies that a version 1 log segment is readable and that new entries go to a new segment. Version 1 segments
+     * have no sync markers, so an invalid last frame counts as corrupt unless part of it was never written.
      */
     @Test
     void readsVersion1SegmentAndContinuesInNewSegment() throws IOException {
@@ -157,7 +163,10 @@ class DiskFormatGoldenTest {
         checkVoteFile("wal/vote-nobody", null);
     }
 
-    /** A member is on probation when it started with an empty disk and may not vote yet. */
+    /**
+     * Verifies that the stored "may not vote yet" (probation) flag matches the golden file. It is set on a member that
+     * started with an empty disk.
+     */
     @Test
     void probationFlagMatchesGoldenFile() throws IOException {
         Path file = directory.resolve("vote");

@@ -146,7 +146,10 @@ class WriteAheadLogTest {
         }
     }
 
-    /** A disk may write the pages of one sync in any order, so a power failure can lose any of them. */
+    /**
+     * Verifies that an unsynced write is discarded, whichever of its pages a power failure loses. A disk may write the
+     * pages of one sync in any order.
+     */
     @Test
     void discardsUnsyncedWriteWithAnyPagesMissing() throws IOException {
         int page = 512;

@@ -14,21 +14,30 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Renders a device's WireGuard configuration files. See docs/DEVICES.md for client restrictions. Immutable. */
+/**
+ * Renders the WireGuard configuration files of a device (a client that runs no agent). See docs/DEVICES.md for client
+ * restrictions. Immutable.
+ */
 public final class DeviceConfigWriter {
-    /** The IPv6 minimum MTU, which fits through mobile networks and other tunnels. */
+    /** The MTU of a device's tunnel: the IPv6 minimum, which fits through mobile networks and other tunnels. */
     private static final int MTU = 1280;
 
     /** Keepalive interval that keeps a device behind NAT reachable. */
     private static final int KEEPALIVE_SECONDS = 25;
 
-    /** Interface names are limited to 15 characters; four are reserved for the suffix of a second file. */
+    /**
+     * The maximum length of a tunnel name. Interface names are limited to 15 characters; four are reserved for the
+     * suffix of a second file.
+     */
     private static final int MAX_NAME_LENGTH = 11;
 
     private static final Pattern RESERVED_NAME =
             Pattern.compile("[0-9].*|con|prn|aux|nul|(com|lpt)[0-9]|all|default|lo");
 
-    /** An unrouted unique local address. Without an IPv6 address, NetworkManager leaks IPv6 around a full tunnel. */
+    /**
+     * An unrouted IPv6 address for a device that has none, so that its IPv6 traffic cannot bypass the tunnel. Without
+     * an IPv6 address, NetworkManager leaks IPv6 around a full tunnel.
+     */
     private static final Address PLACEHOLDER_IPV6 = Address.parse("fd77:6766:6162::1");
 
     /** Routing table and firewall mark of a full tunnel, the same as in wg-quick. */
@@ -36,7 +45,7 @@ public final class DeviceConfigWriter {
 
     /** The target platform, which determines the configuration file format. */
     public enum Platform {
-        /** The official apps, wg-quick and NetworkManager. */
+        /** The standard WireGuard format, read by the official apps, wg-quick and NetworkManager. */
         ANY,
         NETWORKD,
         OPENWRT
@@ -60,7 +69,7 @@ public final class DeviceConfigWriter {
         presharedKey = preshared == null ? null : Base64.getEncoder().encodeToString(preshared.toArray());
     }
 
-    /** Returns a tunnel and file name for a device that all WireGuard clients accept. */
+    /** Converts a device name to a tunnel and file name that all WireGuard clients accept. */
     public static String tunnelName(NodeName device) {
         String name = RESERVED_NAME.matcher(device.text()).matches() ? "wg-" + device : device.text();
         return name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH));

@@ -6,7 +6,10 @@ import java.util.Optional;
 
 /** A QR code (ISO/IEC 18004), rendered dark on light regardless of the surrounding colors. Immutable. */
 public final class QrImage {
-    /** Capacity of version 20 at error correction level L. Cameras often fail to scan denser codes. */
+    /**
+     * The maximum number of bytes to encode: the capacity of QR code version 20 at error correction level L. Cameras
+     * often fail to scan denser codes.
+     */
     public static final int MAX_BYTES = 858;
 
     /** Width of the quiet zone that the standard requires, in modules. */

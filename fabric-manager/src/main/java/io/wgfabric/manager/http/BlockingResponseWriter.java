@@ -111,7 +111,7 @@ final class BlockingResponseWriter implements RestResponse.StreamOutput {
         }
     }
 
-    /** Marks the write as finished and returns whether the response was ended in the meantime. */
+    /** Marks the pending write as finished, and returns whether the response was ended during that write. */
     private synchronized boolean finishWrite() {
         writer = null;
         writing = false;

@@ -28,7 +28,7 @@ public record RestRequest(
     /** Maximum size of the request headers in the standalone server, in bytes. */
     public static final int MAX_HEADER_BYTES = 8 << 10;
 
-    /** Callbacks through which the handler informs a server that enforces connection limits. */
+    /** Callbacks that let a request handler adjust the HTTP server's limits for the client's connection. */
     public interface Connection {
         /** A connection that ignores all callbacks. */
         Connection NOOP = new Connection() {};
@@ -45,7 +45,7 @@ public record RestRequest(
         }
     }
 
-    /** Omits the headers and body, which contain secrets. */
+    /** Returns a description of the request without its headers and body, which contain secrets. */
     @Override
     public String toString() {
         return method + " " + path;

@@ -49,7 +49,7 @@ public record RestResponse(
         }
     }
 
-    /** Omits the body, which may contain secrets. */
+    /** Returns a description of the response without its body, which may contain secrets. */
     @Override
     public String toString() {
         return "Response[" + status + "]";

@@ -6,7 +6,11 @@ import java.io.IOException;
 public final class SignInRejectedException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    /** @param message a single line that contains no tokens */
+    /**
+     * Creates an exception with the reason for the rejection.
+     *
+     * @param message a single line that contains no tokens
+     */
     public SignInRejectedException(String message) {
         super(message);
     }

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /** REST endpoints for the access policy. */
 final class AccessPolicyResource {
 
-    /** The policy that is equivalent to having no policy. */
+    /** An access policy that allows all traffic, which is equivalent to having no policy. */
     private static final AccessPolicy ALLOW_ALL =
             new AccessPolicy(null, List.of(new AccessRule(List.of(Selector.ANY), List.of(Selector.ANY), null)), null);
 
@@ -118,7 +118,11 @@ final class AccessPolicyResource {
                 read -> effect(policy, activePolicy(read.view()).orElse(null), read.view()));
     }
 
-    /** @throws ProblemException if the policy is invalid, regardless of which nodes exist */
+    /**
+     * Parses and validates the access policy in the request body.
+     *
+     * @throws ProblemException if the policy is invalid, regardless of which nodes exist
+     */
     private static AccessPolicy parsePolicy(RestExchange exchange) {
         AccessPolicy policy = RouteSupport.parseBody(exchange, AccessPolicy.class);
         policy.validationError().ifPresent(problem -> {
@@ -128,7 +132,7 @@ final class AccessPolicyResource {
     }
 
     /**
-     * Computes the effect of a policy.
+     * Computes the impact of an access policy on the current nodes, compared with the previous policy.
      *
      * @param previous the previous policy, or null if there was none
      */
@@ -160,8 +164,8 @@ final class AccessPolicyResource {
     }
 
     /**
-     * Sets a policy and responds with its effect. A retry gets the original response, because the effect is computed
-     * against the version preceding the one that the command created.
+     * Replaces the access policy and responds with the impact of the change. A retry gets the original response,
+     * because the effect is computed against the version preceding the one that the command created.
      */
     private void submit(RestExchange exchange, @Nullable AccessPolicy policy) {
         RequestId requestId = RouteSupport.requestId(exchange);

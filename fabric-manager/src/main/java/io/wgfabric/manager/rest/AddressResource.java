@@ -111,7 +111,10 @@ final class AddressResource {
                 .orElseThrow(AddressResource::missingAfterCommit);
     }
 
-    /** Returns the error for an accepted command that had no effect. Unreachable, because pools are never removed. */
+    /**
+     * Returns the exception to throw if a command was committed but its result is missing from the state. Unreachable,
+     * because pools are never removed.
+     */
     private static IllegalStateException missingAfterCommit() {
         return new IllegalStateException("accepted command had no effect on the address pools");
     }

@@ -7,9 +7,9 @@ import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RouteSupport;
 import java.util.concurrent.Semaphore;
 
-/** Handles {@code GET /v1/backup}: returns a sealed copy of the latest state, confirmed by a quorum. */
+/** Handles {@code GET /v1/backup}: returns an encrypted copy of the latest quorum-confirmed state. */
 final class BackupResource {
-    /** Allows one backup at a time, because each uses several times the state's size in memory. */
+    /** A semaphore that allows only one backup at a time. Each backup uses several times the state's size in memory. */
     private final Semaphore permit = new Semaphore(1);
 
     private final ManagerContext context;

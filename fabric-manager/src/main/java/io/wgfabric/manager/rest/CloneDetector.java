@@ -50,7 +50,11 @@ final class CloneDetector {
         lastCleanup.set(ticker.getAsLong());
     }
 
-    /** @param instanceId the agent's process instance ID, or null if the node does not report one */
+    /**
+     * Records which agent process sent a node's heartbeat, and from which address.
+     *
+     * @param instanceId the agent's process instance ID, or null if the node does not report one
+     */
     void onHeartbeat(NodeId node, @Nullable String instanceId, String address) {
         if (instanceId != null) {
             boolean alreadyDetected = warningFor(node).isPresent();

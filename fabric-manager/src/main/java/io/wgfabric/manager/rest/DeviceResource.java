@@ -22,7 +22,10 @@ import java.security.SecureRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** REST endpoints for adding devices and configuring gateways. Other device operations use the node endpoints. */
+/**
+ * REST endpoints for adding devices (WireGuard clients without an agent) and configuring their gateways. Other device
+ * operations use the node endpoints.
+ */
 final class DeviceResource {
     private final ManagerContext context;
     private final RouteSupport support;

@@ -195,7 +195,11 @@ final class ManagerMetrics implements AutoCloseable {
         (failure == null ? acceptedJoins : rejectedJoins).increment();
     }
 
-    /** @param count supplies the number of unauthenticated connections */
+    /**
+     * Registers the gauge of unauthenticated connections.
+     *
+     * @param count supplies the number of unauthenticated connections
+     */
     void registerUnauthenticatedGauge(IntSupplier count) {
         Gauge.builder("fabric.connections.unauthenticated", count::getAsInt)
                 .description("Number of open unauthenticated connections")
@@ -203,7 +207,7 @@ final class ManagerMetrics implements AutoCloseable {
     }
 
     /**
-     * Records a completed request, excluding watch streams.
+     * Records the metrics of a completed HTTP request, other than a netmap update stream.
      *
      * @param route the path template from the route table
      */
@@ -226,14 +230,18 @@ final class ManagerMetrics implements AutoCloseable {
         fanOut.record(nanos, TimeUnit.NANOSECONDS);
     }
 
-    /** @param slug one of the fixed problem types */
+    /**
+     * Counts a rejected request by problem type.
+     *
+     * @param slug one of the fixed problem types
+     */
     void recordRejection(String slug) {
         rejectionCounter(slug).increment();
     }
 
     /**
-     * Returns the counter for a problem type. All counters are registered at startup, because Prometheus sees no
-     * increase in a counter that first appears with the value 1.
+     * Returns the counter of requests rejected with the given RFC 9457 problem type. All counters are registered at
+     * startup, because Prometheus sees no increase in a counter that first appears with the value 1.
      */
     private Counter rejectionCounter(String slug) {
         return rejections.computeIfAbsent(

@@ -35,9 +35,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Broadcasts netmap updates to all watch streams. One thread detects a change, has it signed and encoded once, and puts
- * the same update in every stream's slot; other threads encrypt and send it. A slow client therefore never blocks the
- * state machine or other clients.
+ * Sends netmap updates to all nodes that have an open update stream to this manager. One thread detects a change, has
+ * it signed and encoded once, and puts the same update in every stream's slot; other threads encrypt and send it. A
+ * slow client therefore never blocks the state machine or other clients.
  */
 public final class NetmapBroadcaster implements AutoCloseable {
     /** Idle time after which a stream is pinged, so that both ends know it is alive. */
@@ -49,7 +49,10 @@ public final class NetmapBroadcaster implements AutoCloseable {
     /** Time without a leader after which all clients are dropped, so that they switch to an up-to-date manager. */
     static final Duration LEADERLESS_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Minimum time for which changes are batched after a publication. It is longer with many clients, or none. */
+    /**
+     * The minimum time for which further changes are batched after a netmap update is sent. It is longer with many
+     * clients, or none.
+     */
     public static final Duration MIN_BATCH_DELAY = Duration.ofMillis(20);
 
     /** Maximum time for which changes are batched while clients are connected. */
@@ -73,7 +76,7 @@ public final class NetmapBroadcaster implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(NetmapBroadcaster.class.getName());
 
     /**
-     * The final message of a watch stream.
+     * The last message of a netmap stream, which tells the node why the stream ends.
      *
      * @param gone why the node receives no more updates
      * @param epoch the epoch of the state that excludes the node
@@ -84,7 +87,10 @@ public final class NetmapBroadcaster implements AutoCloseable {
     private final ManagerContext context;
     private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
 
-    /** Streams of nodes that await approval. Changes to their status do not appear in any netmap. */
+    /**
+     * The netmap streams of nodes that await an operator's approval. Changes to their status do not appear in any
+     * netmap.
+     */
     private final Set<WatchStream> pendingStreams = ConcurrentHashMap.newKeySet();
 
     private final FairConnectionLimiter<WatchStream> limiter;
@@ -102,15 +108,24 @@ public final class NetmapBroadcaster implements AutoCloseable {
 
     private long publishedNanos = System.nanoTime() - MIN_BATCH_DELAY.toNanos();
 
-    /** Whether changes are being batched for {@link #IDLE_BATCH_DELAY}. Confined to the publisher thread. */
+    /**
+     * Whether changes are being batched for longer because no client is connected; see {@link #IDLE_BATCH_DELAY}.
+     * Confined to the publisher thread.
+     */
     private boolean idleBatching;
 
-    /** When a leader was last known. Confined to the publisher thread. */
+    /**
+     * The {@code System.nanoTime()} at which this manager last knew a Raft leader. Confined to the publisher thread.
+     */
     private long leaderSeenNanos = System.nanoTime();
 
     private volatile @Nullable String unavailableReason;
 
-    /** @param limit the maximum number of concurrent streams */
+    /**
+     * Creates a broadcaster.
+     *
+     * @param limit the maximum number of concurrent streams
+     */
     NetmapBroadcaster(ManagerContext context, Duration stallTimeout, int limit) {
         this.context = context;
         limiter = new FairConnectionLimiter<>(limit, MAX_STREAMS_PER_NODE, false);
@@ -137,14 +152,14 @@ public final class NetmapBroadcaster implements AutoCloseable {
         return limiter.size();
     }
 
-    /** Returns why this manager cannot serve watch streams, or null if it can. */
+    /** Returns why this manager cannot serve netmap streams, or null if it can. */
     @Nullable String unavailableReason() {
         return unavailableReason;
     }
 
     /**
-     * Returns the generation of the CA that issued a verified certificate. Skips the lookup if the CA was never
-     * rotated.
+     * Returns the version number (generation) of the CA that issued a verified certificate. Skips the lookup if the CA
+     * was never rotated.
      */
     int caGenerationOf(X509Certificate certificate) {
         return context.fabric()
@@ -197,7 +212,7 @@ public final class NetmapBroadcaster implements AutoCloseable {
         onPublisher(() -> sendInitial(stream));
     }
 
-    /** Removes a stream and frees its slot. */
+    /** Removes a netmap stream, so that it no longer counts toward the stream limits. */
     void remove(WatchStream stream) {
         streams.remove(stream);
         pendingStreams.remove(stream);
@@ -232,7 +247,7 @@ public final class NetmapBroadcaster implements AutoCloseable {
         return latest;
     }
 
-    /** Returns the update for a node: the shared one or, for a spoke, one signed for it alone. */
+    /** Returns the netmap update for a node: the shared one, or its own if it is a spoke (non-hub node). */
     private NetmapUpdate updateFor(FabricView view, WatchStream stream, NetmapUpdate shared) {
         if (!SpokeNetmapFactory.isSpoke(view, stream.node())) {
             return shared;
@@ -303,8 +318,9 @@ public final class NetmapBroadcaster implements AutoCloseable {
     }
 
     /**
-     * Returns the latest state version that any non-spoke node has received, possibly from another manager. Versions
-     * ahead of this manager are ignored.
+     * Returns the latest state version of the shared netmap that any connected node has received. The node may have
+     * received it from another manager. Spokes, which have their own netmaps, do not count. Versions ahead of this
+     * manager are ignored.
      */
     private StateVersion latestClientVersion(FabricView view) {
         StateVersion stateVersion = view.stateVersion();

@@ -30,7 +30,7 @@ final class NodePairResource {
         this.support = support;
     }
 
-    /** Handles {@code GET /v1/nodes/ID/pairs}. */
+    /** Handles {@code GET /v1/nodes/ID/pairs}: lists the status of one node's tunnels to its peers. */
     void listForNode(RestExchange exchange) {
         String idOrName = exchange.pathParam("id");
         support.respondToRead(
@@ -44,7 +44,7 @@ final class NodePairResource {
                         report -> row(read.view(), report)));
     }
 
-    /** Handles {@code GET /v1/mesh/pairs}. */
+    /** Handles {@code GET /v1/mesh/pairs}: lists the status of the tunnels between all nodes. */
     void listForMesh(RestExchange exchange) {
         support.respondToRead(
                 exchange,
@@ -58,7 +58,10 @@ final class NodePairResource {
                         node -> new NodePairReports(node.id(), activePairs(read.view(), node))));
     }
 
-    /** Returns a node's pairs with active members. An inactive node has none, regardless of earlier reports. */
+    /**
+     * Returns the status reports for a node's tunnels to active members. An inactive node has none, regardless of
+     * earlier reports.
+     */
     private List<PairReport> activePairs(FabricView view, Node node) {
         return node.isActive()
                 ? context.presence().pairs(node.id()).stream()

@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
 /** REST endpoints for cluster members, used by operators and by the nodes themselves. */
 final class NodeResource {
 
-    /** Burst size and rate of the updates that a node may make to its own record. */
+    /** The maximum burst of updates that a node may make to its own record. */
     static final int UPDATE_BURST = 20;
 
     private static final double UPDATES_PER_SECOND = 1 / 30.0;
@@ -86,7 +86,7 @@ final class NodeResource {
                         entry -> entry.row().get()));
     }
 
-    /** A node in a list. Its row is built only if it is on the requested page. */
+    /** One entry in the paginated list of nodes. Its row is built only if it is on the requested page. */
     private record ListEntry(NodeId id, Supplier<NodeInfo> row) {}
 
     /** Returns the members, and optionally the removed nodes, ordered by ID. */
@@ -338,7 +338,7 @@ final class NodeResource {
     }
 
     /**
-     * Limits a node's updates, because each one is sent to all other nodes.
+     * Enforces the rate limit on a node's updates to its own record. Each update is sent to all other nodes.
      *
      * @throws ProblemException if the node exceeds the limit
      */

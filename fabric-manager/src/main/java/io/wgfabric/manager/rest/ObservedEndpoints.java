@@ -6,15 +6,15 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Provides the node endpoints that this manager's own WireGuard interface observes. Empty until the manager's agent
- * starts, which needs the REST API first, and always empty on a manager without a tunnel. Thread-safe.
+ * Provides each node's IP address and port as seen by this manager's own WireGuard interface. Empty until the manager's
+ * agent starts, which needs the REST API first, and always empty on a manager without a tunnel. Thread-safe.
  */
 public final class ObservedEndpoints {
     private final CloneDetector cloneDetector = new CloneDetector();
     private volatile Function<NodeId, Optional<Endpoint>> source = node -> Optional.empty();
 
     /**
-     * Sets the source of endpoints.
+     * Sets the function that looks up a node's observed WireGuard endpoint.
      *
      * @param lookup looks up a node's endpoint; called for every heartbeat and must not block
      */

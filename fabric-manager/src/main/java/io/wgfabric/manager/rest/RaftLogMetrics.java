@@ -9,7 +9,10 @@ import java.util.concurrent.TimeUnit;
 
 /** Records Prometheus metrics for Raft log latencies, which are dominated by disk I/O. */
 final class RaftLogMetrics implements LogMetricsListener {
-    /** Histogram buckets. A leader sends a heartbeat every 60 ms, so 100 ms is slow for one write. */
+    /**
+     * The bucket boundaries of the latency histograms. A leader sends a heartbeat every 60 ms, so 100 ms is slow for
+     * one write.
+     */
     private static final Duration[] BUCKETS = {
         Duration.ofMillis(1),
         Duration.ofMillis(5),

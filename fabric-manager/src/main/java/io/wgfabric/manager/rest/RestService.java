@@ -38,13 +38,14 @@ import org.jspecify.annotations.Nullable;
  * response. Thread-safe.
  */
 public final class RestService implements RequestHandler, AutoCloseable {
-    /** Maximum number of watch streams: half of the maximum heap, at 32 KiB per agent connection. */
+    /** The maximum number of netmap streams: as many as fit in half of the heap, at 32 KiB each. */
     public static final int MAX_STREAMS =
             (int) Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 2 / (32 << 10));
 
     /**
-     * Paths exempt from the initial per-address rate limit, so that other clients at the same address cannot block
-     * them. A failed health check restarts the manager, and a join is counted only after its token is checked.
+     * The request paths that are exempt from the initial rate limit per IP address. Other clients at the same address
+     * therefore cannot block them. A failed health check restarts the manager, and a join is counted only after its
+     * token is checked.
      */
     private static final Set<String> RATE_LIMIT_EXEMPT_PATHS = Set.of("/healthz", "/readyz", "/v1/join");
 
@@ -179,7 +180,10 @@ public final class RestService implements RequestHandler, AutoCloseable {
         return reject(problem.withManagerNames(context.fabric().view()));
     }
 
-    /** Counts a rejection, including one made by the HTTP server itself, and returns its response. */
+    /**
+     * Counts a rejected request and returns its error response. This includes requests that the HTTP server itself
+     * rejects.
+     */
     public RestResponse reject(Problem problem) {
         metrics.recordRejection(problem.slug());
         return problem.toResponse();
@@ -204,7 +208,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
         metrics.registerUnauthenticatedGauge(count);
     }
 
-    /** Closes all watch streams. */
+    /** Closes all netmap update streams. */
     @Override
     public void close() {
         broadcaster.close();

@@ -451,7 +451,7 @@ final class RouteTable {
         return table;
     }
 
-    /** See {@link StatusResource#managerApis}. */
+    /** Returns the comma-separated API addresses of all active managers; see {@link StatusResource#managerApis}. */
     String managerApis() {
         return status.managerApis();
     }

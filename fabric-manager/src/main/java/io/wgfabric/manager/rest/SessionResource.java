@@ -86,7 +86,8 @@ final class SessionResource {
     }
 
     /**
-     * Returns the owner for a new session. A credential is required; otherwise a session could renew itself forever.
+     * Returns the authenticated caller as the owner of a new web UI session. A credential is required; otherwise a
+     * session could renew itself forever.
      */
     private SessionStore.SessionOwner credentialOwner(RestExchange exchange) {
         if (exchange.header("Authorization") != null && exchange.caller() instanceof Caller.OperatorUser operatorUser) {
@@ -126,7 +127,10 @@ final class SessionResource {
                 .status(204);
     }
 
-    /** Returns the sign-in options. Open to anyone, so that loading the web UI adds no rejection to the audit log. */
+    /**
+     * Responds with the sign-in methods that the web UI can offer. Open to anyone, so that loading the web UI adds no
+     * rejection to the audit log.
+     */
     void signInOptions(RestExchange exchange) {
         exchange.header("Cache-Control", "no-store");
         IdentityProviderInfo provider = oidc.provider().map(this::signInOptions).orElse(null);

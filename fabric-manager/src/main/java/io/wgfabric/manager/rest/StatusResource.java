@@ -50,7 +50,10 @@ final class StatusResource {
     private static final int DEFAULT_AUDIT_LIMIT = 100;
     private static final int MAX_AUDIT_LIMIT = 1_000;
 
-    /** The digest of one state version. Computing it costs as much as a snapshot, so the latest one is cached. */
+    /**
+     * The hash of the replicated state at one version. Computing it costs as much as a snapshot, so the latest one is
+     * cached.
+     */
     private record StateDigest(StateVersion version, String hex) {
         static StateDigest of(FabricView view) {
             return new StateDigest(view.stateVersion(), view.digest().hex());
@@ -177,8 +180,8 @@ final class StatusResource {
     }
 
     /**
-     * Returns the latest digest. For a large state it is computed in the background, because many callers may request
-     * the status.
+     * Returns the most recently computed hash of the replicated state. For a large state it is computed in the
+     * background, because many callers may request the status.
      */
     private @Nullable StateDigest digest(FabricView view) {
         StateDigest cached = latestDigest;
@@ -196,7 +199,7 @@ final class StatusResource {
         return cached;
     }
 
-    /** Handles {@code POST /v1/sealing-key/rotate}. */
+    /** Handles {@code POST /v1/sealing-key/rotate}: replaces the key that encrypts the cluster's secrets. */
     void rotateSealingKey(RestExchange exchange) {
         support.respondAsync(
                 exchange,
@@ -215,7 +218,7 @@ final class StatusResource {
                 .collect(Collectors.joining(","));
     }
 
-    /** Handles {@code POST /v1/time}. */
+    /** Handles {@code POST /v1/time}: resets the time in the replicated state to that of the managers' clocks. */
     void setTime(RestExchange exchange) {
         RequestId request = RouteSupport.requestId(exchange);
         if (context.fabric().clock().clusterTime().isEmpty()) {
@@ -313,8 +316,8 @@ final class StatusResource {
     }
 
     /**
-     * Returns how far the time in the state is ahead of the managers' clocks, or zero if it is not ahead or the cluster
-     * time is unknown.
+     * Returns how far the time recorded in the replicated state is ahead of the managers' clocks. Returns zero if it is
+     * not ahead or the cluster time is unknown.
      */
     static Duration stateTimeSkew(FabricView view, @Nullable Instant clusterTime) {
         return clusterTime == null || !view.time().isAfter(clusterTime)

@@ -18,7 +18,7 @@ import java.util.Objects;
 
 /** Handles {@code GET /v1/watch}, which streams netmap updates as JSON lines. */
 final class WatchResource {
-    /** Length of a signer's thumbprint: SHA-256 in Base64url. */
+    /** The maximum length of the netmap signing key's thumbprint in a request: SHA-256 in Base64url. */
     private static final int MAX_SIGNER_LENGTH = 43;
 
     private final NetmapBroadcaster broadcaster;
@@ -72,7 +72,7 @@ final class WatchResource {
         broadcaster.add(stream);
     }
 
-    /** Parses the position from which the node wants to resume, or returns {@code NONE} if it sent none. */
+    /** Parses which netmap version the node already has, or returns {@code NONE} if the request names none. */
     private static NetmapUpdate.WatchPosition parsePosition(RestExchange exchange) {
         String epoch = exchange.queryParam("epoch");
         String revision = exchange.queryParam("revision");

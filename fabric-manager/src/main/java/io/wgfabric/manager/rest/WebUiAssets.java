@@ -21,7 +21,10 @@ import java.util.Objects;
 final class WebUiAssets {
     static final String PATH = "/ui/";
 
-    /** Allows only these files and requests to this manager, and no inline scripts or styles. */
+    /**
+     * The Content-Security-Policy header of the web UI. It allows only the UI's own files and requests to this manager,
+     * and no inline scripts or styles.
+     */
     static final String CONTENT_SECURITY_POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
                     + " img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";

@@ -1,4 +1,4 @@
-/** The manager's REST API: authentication, the route table and watch streams. */
+/** The manager's REST API: authentication, the route table and netmap update streams. */
 @NullMarked
 package io.wgfabric.manager.rest;
 

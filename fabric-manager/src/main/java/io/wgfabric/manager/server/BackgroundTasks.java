@@ -34,12 +34,15 @@ import org.jspecify.annotations.Nullable;
 /** Runs a manager's periodic background tasks from start until close. */
 final class BackgroundTasks implements AutoCloseable {
     /**
-     * The interval between leader controller ticks, and between heartbeat reports to the other managers, while the
-     * cluster is idle. Otherwise {@link LeaderController#TICK_INTERVAL} applies.
+     * The interval at which the control loop runs while the cluster is idle. Each run ticks the leader controller and
+     * reports heartbeats to the other managers. Otherwise {@link LeaderController#TICK_INTERVAL} applies.
      */
     private static final Duration IDLE_TICK_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long to tick at the fast rate after a state change, which may need follow-up such as promoting a manager. */
+    /**
+     * How long the control loop runs at its fast rate after a state change. The change may need follow-up, such as
+     * promoting a manager.
+     */
     private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(5);
 
     private static final Duration FLUSH_INTERVAL = Duration.ofSeconds(10);
@@ -48,7 +51,7 @@ final class BackgroundTasks implements AutoCloseable {
     /** The interval between DNS lookups of this manager's own host name. The JVM caches results for 30 s. */
     private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(10);
 
-    /** The time after which a removed manager that is still a voter assumes that it is partitioned, and stops. */
+    /** How long a removed manager waits to lose its Raft vote before it assumes a partition and stops. */
     private static final Duration DEMOTION_TIMEOUT = Duration.ofSeconds(60);
 
     /** The time without a leader after which this manager checks whether it was removed. Longer than an election. */
@@ -208,7 +211,7 @@ final class BackgroundTasks implements AutoCloseable {
                                 certificateRenewer.caGeneration()));
     }
 
-    /** Checks each online node for netmap drift, using the heartbeats shared between managers. */
+    /** Checks that each online node has the expected netmap, using the heartbeats shared between managers. */
     private void checkDrift() {
         for (Node node : context.fabric().view().nodes()) {
             if (node.isActive()) {
@@ -245,8 +248,8 @@ final class BackgroundTasks implements AutoCloseable {
     }
 
     /**
-     * Stops this manager if it missed its own removal or demotion. It cannot learn of that from the log, because the
-     * other managers no longer replicate to it.
+     * Stops this manager if it was removed or demoted without learning of it from the Raft log. It cannot learn of that
+     * from the log, because the other managers no longer replicate to it.
      */
     private void stopIfRemovalMissed() {
         long now = System.nanoTime();

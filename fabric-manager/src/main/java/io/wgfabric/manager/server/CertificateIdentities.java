@@ -14,9 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps a certificate chain to the ID of the node that it identifies under the current trust bundle. Expiry is ignored:
- * a connection may outlive its certificate, but not the issuing CA. {@link ReplicationAuthorizer} decides whether the
- * node is authorized. Results are cached because lookups are frequent. Thread-safe.
+ * Resolves a certificate chain to a node ID, if a currently trusted CA issued it. Expiry is ignored: a connection may
+ * outlive its certificate, but not the issuing CA. {@link ReplicationAuthorizer} decides whether the node is
+ * authorized. Results are cached because lookups are frequent. Thread-safe.
  */
 final class CertificateIdentities implements Function<X509Certificate[], Optional<String>> {
     private static final int MAX_CACHE_SIZE = 100;

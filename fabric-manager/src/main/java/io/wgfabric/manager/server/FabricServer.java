@@ -39,7 +39,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running manager. It serves from the moment {@link #init}, {@link #join} or {@link #run} returns until it is closed.
+ * A running manager: a server that holds a Raft replica of the cluster state and serves the REST API. It serves from
+ * the moment {@link #init}, {@link #join} or {@link #run} returns until it is closed.
  */
 public final class FabricServer implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(FabricServer.class.getName());
@@ -119,7 +120,7 @@ public final class FabricServer implements AutoCloseable {
     }
 
     /**
-     * Changes the passphrase of a stopped manager's sealing key file.
+     * Changes the passphrase of the file in which a stopped manager stores the key for the cluster's secrets.
      *
      * @param passphrase the current passphrase, if any
      * @param newPassphrase the new passphrase, or null to leave the file unencrypted
@@ -168,7 +169,8 @@ public final class FabricServer implements AutoCloseable {
     }
 
     /**
-     * Starts the remaining services on an open replica. On success, the server owns the data directory and the replica.
+     * Starts a manager's REST API and other services, once its Raft replica is open. On success, the server owns the
+     * data directory and the replica.
      */
     static FabricServer serve(
             DataDirectory directory,
@@ -284,7 +286,7 @@ public final class FabricServer implements AutoCloseable {
         closeAsync();
     }
 
-    /** Closes the server on a new thread, because the caller is a background task that closing waits for. */
+    /** Closes the server on a new thread, so that a background task can call this without deadlocking. */
     private void closeAsync() {
         new Thread(this::close, "fabric-stop").start();
     }

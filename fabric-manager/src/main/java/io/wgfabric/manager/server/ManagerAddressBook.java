@@ -36,7 +36,7 @@ final class ManagerAddressBook {
         this.known = known;
     }
 
-    /** Records manager names from a netmap, because the state may have none before there is a quorum. */
+    /** Records the managers' names from a netmap. The replicated state may have none before there is a quorum. */
     void addNames(Netmap netmap) {
         netmap.members().stream()
                 .filter(member -> member.role() == Role.MGMT)

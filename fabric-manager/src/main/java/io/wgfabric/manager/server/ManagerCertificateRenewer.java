@@ -52,13 +52,13 @@ final class ManagerCertificateRenewer {
                 && latestBundle.generationOf(certificate) != latestBundle.generationOf(latestBundle.activeCa());
     }
 
-    /** Returns the generation of the CA that issued this manager's certificate. */
+    /** Returns the version number (generation) of the CA that issued this manager's certificate. */
     int caGeneration() {
         return credentials.trustBundle().generationOf(credentials.certificate());
     }
 
     /**
-     * Persists the trust bundle, and renews the certificate if needed and this manager is active in the view.
+     * Persists the trusted CAs, and renews the certificate if needed and this manager is an active member.
      *
      * @throws UncheckedIOException if a write fails, in which case the old certificate stays in use
      */

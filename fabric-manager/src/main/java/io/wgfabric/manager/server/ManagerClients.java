@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
-/** Creates API clients for CLI commands, authenticated with an operator file or as the local manager. */
+/** Creates API clients for CLI commands, authenticated as an operator or as the local manager. */
 public final class ManagerClients {
     private static final Logger LOGGER = System.getLogger(ManagerClients.class.getName());
 
@@ -41,14 +41,15 @@ public final class ManagerClients {
     private ManagerClients() {}
 
     /**
-     * Returns a client that authenticates with an operator file. If a manager proves that the file's CA has
-     * cross-signed a new CA, the file is updated, so a file that is used during a CA rotation remains valid afterwards.
+     * Returns an API client that authenticates with an operator's credential file. If a manager proves that the file's
+     * CA has cross-signed a new CA, the file is updated, so a file that is used during a CA rotation remains valid
+     * afterwards.
      */
     public static ControlClient forOperator(Path file) throws IOException {
         return forOperatorWithTrust(file).client();
     }
 
-    /** Returns a client that authenticates with an operator file, together with its trust manager. */
+    /** Returns an API client that authenticates with an operator's credential file, and its trust manager. */
     public static ClientWithTrust forOperatorWithTrust(Path file) throws IOException {
         OperatorFile operator = OperatorFile.read(file).refreshIfDue(file);
         return forOperator(
@@ -58,7 +59,9 @@ public final class ManagerClients {
                         .withNewCaListener(newCa -> saveCa(operator, newCa, file)));
     }
 
-    /** Saves the current manager addresses in an operator file, because the original managers may all be replaced. */
+    /**
+     * Saves the current manager addresses in an operator's credential file. The original managers may all be replaced.
+     */
     public static void updateManagerAddresses(Path file, List<String> managers) {
         try {
             OperatorFile operator = OperatorFile.read(file);
@@ -75,7 +78,10 @@ public final class ManagerClients {
         return () -> trustBundle;
     }
 
-    /** Saves the new CA in the operator file. A write failure is logged and does not fail the command. */
+    /**
+     * Saves a new CA certificate in an operator's credential file. A write failure is logged and does not fail the
+     * command.
+     */
     private static void saveCa(OperatorFile operator, X509Certificate newCa, Path file) {
         try {
             operator.withCa(Certificates.encode(newCa)).write(file);
@@ -176,13 +182,13 @@ public final class ManagerClients {
                 new ControlClient(TlsContexts.context(trust), List.copyOf(managers), operator.credential()), trust);
     }
 
-    /** Returns an unauthenticated client that trusts the managers of the operator file's cluster. */
+    /** Returns an unauthenticated API client that trusts the cluster named in an operator's credential file. */
     public static ControlClient anonymous(OperatorFile file) {
         return new ControlClient(
                 TlsContexts.context(managerTrust(trustBundleOf(file), file.cluster())), file.managers(), null);
     }
 
-    /** Returns a client for an operator file that has not been saved yet. */
+    /** Returns an API client for operator credentials that have not been saved to a file yet. */
     public static ControlClient forOperator(OperatorFile file) {
         return forOperator(file, List.of(), managerTrust(trustBundleOf(file), file.cluster()))
                 .client();

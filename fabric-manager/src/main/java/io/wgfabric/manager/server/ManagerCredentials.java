@@ -24,7 +24,7 @@ final class ManagerCredentials {
     private final ReloadableKeyManager keyManager;
     private volatile TrustBundle trustBundle;
 
-    /** The CA signing keys in the most recently processed view. */
+    /** The CA key versions from which the trust bundle was last updated. */
     private volatile @Nullable SigningKeyGenerations lastSigningKeys;
 
     ManagerCredentials(PrivateKey key, X509Certificate certificate, TrustBundle trustBundle) {
@@ -44,7 +44,7 @@ final class ManagerCredentials {
         return trustBundle;
     }
 
-    /** Updates the trust bundle from a view. Cheap if the CAs are unchanged. */
+    /** Updates the trusted CA certificates from the given cluster state. Cheap if the CAs are unchanged. */
     void updateTrustBundle(FabricView view) {
         SigningKeyGenerations keys = view.signingKeyGenerations(SigningKeyType.AUTHORITY);
         if (view.cluster().isPresent() && !keys.equals(lastSigningKeys)) {

@@ -41,7 +41,10 @@ public final class PortChecker {
         }
     }
 
-    /** Checks only the ports that this process binds, because WireGuard interfaces keep theirs while it is stopped. */
+    /**
+     * Checks that the ports that this process binds are free, skipping the WireGuard ports. WireGuard interfaces keep
+     * their ports while the manager is stopped.
+     */
     static void checkProcessPorts(ServerSettings settings, HttpFrontend frontend) throws IOException {
         frontend.check(settings);
         InetAddress bind = bindAddress(settings);

@@ -52,7 +52,10 @@ import javax.net.ssl.SSLContext;
  * them.
  */
 public final class QuorumRecovery implements AutoCloseable {
-    /** The maximum wait for a probe. It exceeds the probe's own timeouts, so it only cuts off a hung DNS lookup. */
+    /**
+     * The maximum wait for the probe that checks whether another manager is still reachable. It exceeds the probe's own
+     * timeouts, so it only cuts off a hung DNS lookup.
+     */
     private static final long PROBE_TIMEOUT_SECONDS = 10;
 
     /**
@@ -158,7 +161,7 @@ public final class QuorumRecovery implements AutoCloseable {
     }
 
     /**
-     * Performs the recovery.
+     * Recovers the cluster, with this manager as its only Raft voter.
      *
      * @param user the user to record in the audit log
      * @return the first revision of the new epoch
@@ -251,7 +254,10 @@ public final class QuorumRecovery implements AutoCloseable {
                 credentials::trustBundle, identity.cluster(), other -> other.role() == Role.MGMT, environment.clock()));
     }
 
-    /** Persists the new epoch, after which this manager cannot start in any other epoch. */
+    /**
+     * Starts the recovery by persisting a new epoch number, which fences this manager off from the old ones. This
+     * manager cannot start in any other epoch afterwards.
+     */
     void begin(String user, String reason) throws IOException {
         if (!plan.inProgress()) {
             directory.saveEpoch(new EpochState(plan.epoch(), true, new PendingRecovery(user, reason)));

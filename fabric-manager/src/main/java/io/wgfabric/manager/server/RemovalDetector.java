@@ -21,8 +21,8 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Polls the other managers, while this one waits for a quorum, to detect whether it was removed from the cluster. A
- * manager that was excluded by a recovery, or that missed the end of its own removal, would otherwise wait forever.
+ * Detects whether this manager was removed from the cluster, by polling the others while it has no quorum. A manager
+ * that was excluded by a recovery, or that missed the end of its own removal, would otherwise wait forever.
  * Non-blocking and not thread-safe.
  */
 final class RemovalDetector {
@@ -53,7 +53,7 @@ final class RemovalDetector {
         this.localVersion = localVersion;
     }
 
-    /** Creates a detector that uses the newer state version of the stored netmap and the replica. */
+    /** Creates a detector that ignores responses older than this manager's stored netmap or Raft replica. */
     static RemovalDetector of(DataDirectory directory, ManagerCredentials credentials, ReplicatedFabric fabric)
             throws IOException {
         IdentityStore.Identity identity = directory.identityStore().identity();

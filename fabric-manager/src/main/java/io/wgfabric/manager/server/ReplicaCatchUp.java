@@ -19,7 +19,10 @@ final class ReplicaCatchUp {
     private static final long POLL_MILLIS = 20;
     private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(3);
 
-    /** The maximum wait for cluster time, so that a manager that never reports its clock cannot block startup. */
+    /**
+     * The maximum wait at startup for the managers to agree on the time. A manager that never reports its clock
+     * therefore cannot block startup.
+     */
     private static final Duration CLUSTER_TIME_TIMEOUT = Duration.ofSeconds(5);
 
     private ReplicaCatchUp() {}
@@ -61,7 +64,7 @@ final class ReplicaCatchUp {
         }
     }
 
-    /** Returns whether cluster time is known, or is unsupported at the cluster's feature level. */
+    /** Returns whether the time agreed by the managers is known, or the cluster is too old to support it. */
     private static boolean isClusterTimeReady(ReplicatedFabric fabric) {
         return fabric.view().cluster().orElseThrow().level() < FeatureLevels.CLUSTER_TIME
                 || fabric.clock().clusterTime().isPresent();

@@ -12,14 +12,17 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
 
-/** Starts a manager's replica and keeps its trust settings and replication addresses in sync with the state. */
+/** Starts a manager's Raft replica and updates its trusted CAs and peer addresses as the state changes. */
 final class ReplicaLauncher {
     private final ReplicationAuthorizer authorizer = new ReplicationAuthorizer();
     private final ManagerCredentials credentials;
     private final CertificateIdentities identities;
     private final ManagerAddressBook addressBook;
 
-    /** The clock for validating other managers' certificates: the local clock until it can be compared with theirs. */
+    /**
+     * The clock for validating other managers' certificates. It is the local clock until that can be compared with
+     * their clocks.
+     */
     private volatile InstantSource clock;
 
     private ReplicaLauncher(

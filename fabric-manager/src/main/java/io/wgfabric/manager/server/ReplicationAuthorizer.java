@@ -21,7 +21,7 @@ final class ReplicationAuthorizer implements Predicate<NodeIdentity> {
     private volatile @Nullable ReplicatedLog log;
     private volatile @Nullable FabricView view;
 
-    /** Sets the state on which later decisions are based. */
+    /** Sets the Raft log and the cluster state against which other managers are authorized. */
     void update(ReplicatedLog newLog, FabricView newView) {
         log = newLog;
         view = newView;
@@ -65,7 +65,8 @@ final class ReplicationAuthorizer implements Predicate<NodeIdentity> {
     }
 
     /**
-     * Returns whether the local state is known to be current. A leader has all committed entries; a follower may lag.
+     * Returns whether this manager's copy of the cluster state is known to be current. A leader has all committed
+     * entries; a follower may lag.
      */
     private boolean isUpToDate(@Nullable FabricView currentView) {
         ReplicatedLog currentLog = log;

@@ -14,9 +14,9 @@ import java.lang.System.Logger.Level;
 import java.util.Arrays;
 
 /**
- * Keeps this manager's sealing key in sync with the replicated state. After a rotation it unwraps the new key, persists
- * it, and supplies it to joining managers. Every call compares against the current state, so a missed or interrupted
- * rotation is completed by the next call. Thread-safe.
+ * Keeps this manager's copy of the sealing key, which encrypts the cluster's secrets, up to date. After a rotation it
+ * unwraps the new key, persists it, and supplies it to joining managers. Every call compares against the current state,
+ * so a missed or interrupted rotation is completed by the next call. Thread-safe.
  */
 final class SealingKeyUpdater {
     private static final Logger LOGGER = System.getLogger(SealingKeyUpdater.class.getName());
@@ -32,7 +32,7 @@ final class SealingKeyUpdater {
     }
 
     /**
-     * Returns the key that unseals the secrets in a view, which must be the latest local view.
+     * Returns the key that decrypts the secrets in the given cluster state, which must be the latest local one.
      *
      * @throws CryptoException if this manager cannot obtain the cluster's sealing key
      * @throws UncheckedIOException if the new key cannot be persisted
@@ -50,7 +50,7 @@ final class SealingKeyUpdater {
         }
     }
 
-    /** Installs a newer key if there is one, logging a failure once per rotation. */
+    /** Installs the cluster's new secret encryption key after a rotation. A failure is logged once per rotation. */
     synchronized void refresh(FabricView view) {
         try {
             keyFor(view);

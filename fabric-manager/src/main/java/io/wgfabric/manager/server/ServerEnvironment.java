@@ -43,7 +43,7 @@ public record ServerEnvironment(
                 CertificateAuthority.NODE_CERT_LIFETIME);
     }
 
-    /** Returns a copy with the given feature level, to simulate an older version. */
+    /** Returns a copy that supports only the given feature level, to simulate an older manager version. */
     ServerEnvironment withFeatureLevel(int level) {
         return new ServerEnvironment(
                 frontend, logFactory, agentLauncher, clock, progress, level, passphrase, certificateLifetime);

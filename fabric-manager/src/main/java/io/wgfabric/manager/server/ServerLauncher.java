@@ -284,7 +284,7 @@ final class ServerLauncher {
         }
     }
 
-    /** Returns the address book of the other managers, with names from the stored netmap. */
+    /** Returns the other managers' addresses, with their names taken from the stored netmap. */
     private static ManagerAddressBook loadAddressBook(DataDirectory directory, NodeId self, InstantSource clock)
             throws IOException {
         ManagerAddressBook addressBook = new ManagerAddressBook(self, directory.managers());
@@ -297,8 +297,8 @@ final class ServerLauncher {
     }
 
     /**
-     * Fails if a recovery is unfinished or the log is missing. A manager must not rejoin under its old ID without the
-     * entries that it acknowledged.
+     * Fails if the data directory has an unfinished quorum recovery or has lost its Raft log. A manager must not rejoin
+     * under its old ID without the entries that it acknowledged.
      */
     private static void requireIntact(DataDirectory directory, DataDirectory.EpochState epoch) throws IOException {
         if (epoch.recovering() != null) {
@@ -313,8 +313,8 @@ final class ServerLauncher {
     }
 
     /**
-     * Returns a task that renews this manager's certificate from the local state, because the other managers reject an
-     * expired one.
+     * Returns a task that renews this manager's certificate from its local copy of the cluster state. The other
+     * managers reject an expired certificate.
      */
     private static Runnable renewalTask(
             DataDirectory directory,

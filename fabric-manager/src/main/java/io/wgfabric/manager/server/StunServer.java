@@ -20,13 +20,13 @@ import java.util.Optional;
  */
 final class StunServer implements AutoCloseable {
     /**
-     * The per-source response limit, as a burst size and a rate. It prevents reflection attacks on spoofed addresses.
+     * The maximum burst of STUN responses to one source address. It prevents reflection attacks on spoofed addresses.
      */
     static final int BURST = 200;
 
     static final int PER_SECOND = 20;
 
-    /** The response limit across all sources. */
+    /** The maximum burst of STUN responses to all source addresses combined. */
     private static final int GLOBAL_BURST = 10_000;
 
     private static final int GLOBAL_PER_SECOND = 5_000;

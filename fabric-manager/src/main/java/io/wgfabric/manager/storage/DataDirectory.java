@@ -73,7 +73,7 @@ public final class DataDirectory implements AutoCloseable {
     public record ManagerAddresses(List<String> replication, List<String> api) {
         public static final ManagerAddresses NONE = new ManagerAddresses(List.of(), List.of());
 
-        /** The maximum length of each list, enough to combine every manager's host with every manager's port. */
+        /** The maximum length of each address list, enough to combine every manager's host with every port. */
         private static final int MAX_ADDRESSES = Limits.MAX_MANAGERS * Limits.MAX_MANAGERS;
 
         /** Returns the addresses of the given manager nodes. */
@@ -127,7 +127,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * The cluster epoch that a manager belongs to, as persisted in its data directory.
+     * The manager's persisted cluster epoch, a number that increases with each disaster recovery.
      *
      * @param begun whether the manager has ever had a log. If so, a missing log means that acknowledged entries were
      *     lost
@@ -140,10 +140,13 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** The user and reason of an unfinished recovery. A retry reuses both, so that it submits the same command. */
+    /**
+     * The user who started an unfinished quorum recovery, and the reason given. A retry reuses both, so that it submits
+     * the same command.
+     */
     public record PendingRecovery(String who, String reason) {}
 
-    /** Returns the path of the operator file, which exists in the first manager's data directory. */
+    /** Returns the path of the admin credential file, which exists only in the first manager's data directory. */
     public static Path operatorFile(Path root) {
         return root.resolve(OPERATOR);
     }
@@ -260,7 +263,10 @@ public final class DataDirectory implements AutoCloseable {
         return OfflineLog.exists(root.resolve(RAFT));
     }
 
-    /** Returns the persisted epoch, or epoch 1 without a log if none has been persisted. */
+    /**
+     * Returns the persisted cluster epoch (disaster recovery counter). If none has been persisted, returns epoch 1
+     * without a log.
+     */
     public EpochState epoch() throws IOException {
         return Files.exists(root.resolve(EPOCH)) ? read(EPOCH, EpochState.class) : new EpochState(1, false, null);
     }
@@ -301,7 +307,10 @@ public final class DataDirectory implements AutoCloseable {
         createdKeyFile = file;
     }
 
-    /** Returns the path of the sealing key file: the configured path, or the default in this directory. */
+    /**
+     * Returns the path of the file with the key that encrypts the cluster's secrets. This is the configured path, or
+     * the default in this directory.
+     */
     public Path sealingKey(ServerSettings settings) {
         return sealingKey(root, settings);
     }
@@ -310,7 +319,7 @@ public final class DataDirectory implements AutoCloseable {
         return settings.sealingKey() == null ? root.resolve(SEALING_KEY) : Path.of(settings.sealingKey());
     }
 
-    /** Writes the active CA to the directory's operator file, so that new copies of the file are current. */
+    /** Updates the CA certificate in this directory's operator credential file, so that new copies are current. */
     public void updateOperatorCa(X509Certificate activeCa) throws IOException {
         Path file = operatorFile(root);
         if (!Files.exists(file)) {

@@ -53,7 +53,7 @@ public record OperatorFile(
         }
     }
 
-    /** Creates the file of an operator, whose credential is valid until revoked. */
+    /** Creates a credential file without an OIDC session, whose credential is valid until revoked. */
     public OperatorFile(ClusterId cluster, List<String> managers, Bytes authority, String credential) {
         this(cluster, managers, authority, credential, null);
     }

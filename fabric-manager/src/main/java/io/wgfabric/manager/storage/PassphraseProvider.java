@@ -3,7 +3,7 @@ package io.wgfabric.manager.storage;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Supplies the passphrase of the sealing key file. */
+/** Supplies the passphrase that protects a manager's key file, whose key encrypts the cluster's secrets. */
 public interface PassphraseProvider {
     /** A provider that has no passphrase. */
     PassphraseProvider NONE = required -> null;

@@ -20,9 +20,10 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * The file that stores a manager's sealing key and the private key for which new sealing keys are wrapped. They share
- * one file because the private key and the log together reveal the sealing key anyway. With a passphrase both keys are
- * encrypted; without one, only file permissions protect them.
+ * The file that stores a manager's copy of the sealing key, which encrypts the cluster's secrets. It also stores the
+ * private key for which new sealing keys are wrapped. They share one file because the private key and the log together
+ * reveal the sealing key anyway. With a passphrase both keys are encrypted; without one, only file permissions protect
+ * them.
  *
  * <p>Updates are written to a temporary file, synced and renamed, so a complete file always exists. Not thread-safe.
  */
@@ -206,7 +207,7 @@ public final class SealingKeyFile {
         return managerKey;
     }
 
-    /** Returns a copy of the sealing key, which the caller must wipe. */
+    /** Returns a copy of the key that encrypts the cluster's secrets. The caller must wipe it. */
     public byte[] sealingKey() throws IOException {
         if (sealingKey == null) {
             throw new IOException(file + " contains no sealing key because the join did not complete; retry the join");
@@ -214,7 +215,7 @@ public final class SealingKeyFile {
         return sealingKey.clone();
     }
 
-    /** Replaces the sealing key and returns once the new key is on disk. */
+    /** Replaces the key that encrypts the cluster's secrets, and returns once the new key is on disk. */
     public void replace(byte[] newSealingKey) throws IOException {
         byte[] previousKey = sealingKey;
         sealingKey = newSealingKey.clone();

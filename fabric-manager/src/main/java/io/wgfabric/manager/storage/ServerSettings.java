@@ -58,7 +58,7 @@ public record ServerSettings(
         }
     }
 
-    /** Creates settings that keep the sealing key in the data directory. */
+    /** Creates settings that store the encryption key for cluster secrets in the data directory. */
     public ServerSettings(
             String name,
             String advertise,
@@ -86,7 +86,7 @@ public record ServerSettings(
                 null);
     }
 
-    /** Returns a copy with the given sealing key file. */
+    /** Returns a copy that stores the encryption key for cluster secrets in the given file. */
     public ServerSettings withSealingKey(Path file) {
         return new ServerSettings(
                 name,

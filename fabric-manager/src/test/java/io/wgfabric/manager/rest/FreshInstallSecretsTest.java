@@ -47,7 +47,7 @@ class FreshInstallSecretsTest {
         assertEquals(2 * first.size(), all.size(), "all secrets must be distinct");
     }
 
-    /** Returns the secrets of a new installation: every owner-only file, sealed secret and public key. */
+    /** Installs a new cluster and returns its owner-only files, encrypted secrets and public keys. */
     private static Map<String, String> installAndCollectSecrets(Path root) throws Exception {
         Map<String, String> secrets = new LinkedHashMap<>();
         Path data;
@@ -130,7 +130,7 @@ class FreshInstallSecretsTest {
         assertEquals(count, nonces.size());
     }
 
-    /** Returns the nonce of a sealed secret, which follows the format byte. */
+    /** Returns the nonce of an encrypted secret, which follows the leading format byte. */
     private static String nonce(Bytes sealed) {
         return sealed.hex().substring(2, 2 + NONCE_HEX_LENGTH);
     }

@@ -81,7 +81,7 @@ class JoinResourceTest {
         assertEquals(List.of("127.0.0.1:2"), joinResponse.replication());
     }
 
-    /** A killed container restarts with the same token and name. */
+    /** Verifies that a new node can take the name of an offline ephemeral node, as when a container restarts. */
     @Test
     void newNodeTakesOverNameOfOfflineEphemeralNode() throws Exception {
         TestResponse token = manager.operatorClient()
@@ -149,7 +149,10 @@ class JoinResourceTest {
         assertEquals(1, useCount(token));
     }
 
-    /** The holder of an exhausted token must not be able to flush other entries out of the audit log. */
+    /**
+     * Verifies that excess join rejections are aggregated in the audit log, and that valid retries succeed. The holder
+     * of an exhausted token must not be able to flush other entries out of the audit log.
+     */
     @Test
     void excessRejectionsAreAggregatedAndRetriesStillSucceed() throws Exception {
         TokenIssuer.IssuedToken token = manager.issueToken(Role.PEER, 1);

@@ -82,7 +82,7 @@ class NodeLifecycleTest {
                 new InputStreamReader(manager.clientFor(node).openStream("/v1/watch"), StandardCharsets.UTF_8));
     }
 
-    /** Returns the next watch message that is not a ping. */
+    /** Returns the next message of the netmap stream that is not a ping. */
     private static JsonNode nextMessage(BufferedReader lines) throws Exception {
         JsonNode line = Json.mapper().readTree(String.valueOf(lines.readLine()));
         while (line.has("ping")) {

@@ -78,7 +78,10 @@ class RateLimitTest {
         }
     }
 
-    /** Updates are limited because each one is sent to all other nodes and adds an audit entry. */
+    /**
+     * Verifies that a node's endpoint updates are rate-limited unless they change nothing. Each update is sent to all
+     * other nodes and adds an audit entry.
+     */
     @Test
     void throttlesEndpointUpdatesExceptNoOps() throws Exception {
         try (TestManager manager = TestManager.start()) {
@@ -106,7 +109,10 @@ class RateLimitTest {
         return "{\"endpoints\":{\"addresses\":[\"192.0.2.9\"],\"mainPort\":" + port + ",\"sparePort\":51821}}";
     }
 
-    /** Creating ten thousand tokens would flush other entries out of the audit log. */
+    /**
+     * Verifies that writes by operators are rate-limited, but writes by admins are not. Creating ten thousand tokens
+     * would flush other entries out of the audit log.
+     */
     @Test
     void throttlesOperatorWritesButNotAdminWrites() {
         ClusterId cluster = ClusterId.of(1);

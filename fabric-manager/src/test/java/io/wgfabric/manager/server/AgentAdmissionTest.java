@@ -154,7 +154,10 @@ class AgentAdmissionTest {
         }
     }
 
-    /** A compromised manager must not be able to expose the local networks of nodes. */
+    /**
+     * Verifies that an agent does not serve subnet routes that it has not advertised itself. A compromised manager must
+     * not be able to expose the local networks of nodes.
+     */
     @Test
     void agentIgnoresRoutesNotAdvertisedLocally() throws Exception {
         join("web-1", Map.of("role", "peer"));

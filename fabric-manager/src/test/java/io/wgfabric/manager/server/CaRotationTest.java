@@ -311,7 +311,7 @@ class CaRotationTest {
         }
     }
 
-    /** Restarts both managers at the same time, so that no running manager carries the rotation step over. */
+    /** Restarts both managers at once, so that they must recover the CA rotation's progress from disk. */
     private List<FabricServer> restartAll(TestCluster cluster, List<FabricServer> managers) throws Exception {
         managers.forEach(FabricServer::close);
         CompletableFuture<FabricServer> second = CompletableFuture.supplyAsync(() -> {

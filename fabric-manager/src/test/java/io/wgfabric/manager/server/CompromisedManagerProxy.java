@@ -38,12 +38,12 @@ import javax.net.ssl.SSLContext;
 final class CompromisedManagerProxy implements AutoCloseable {
     private static final Set<String> FORWARDED_HEADERS = Set.of("content-type", "idempotency-key");
 
-    /** Intercepts each netmap line of a watch stream before it is sent. */
+    /** Intercepts each line of a netmap update stream before the proxy sends it to the agent. */
     interface StreamInterceptor {
         StreamInterceptor NONE = (line, out) -> send(line, out);
 
         /**
-         * Writes the line, possibly altered, or drops it.
+         * Writes a line of the netmap stream to the agent, possibly altered, or drops the line.
          *
          * @throws IOException to abort the stream
          */

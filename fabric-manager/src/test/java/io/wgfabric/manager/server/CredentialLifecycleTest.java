@@ -111,7 +111,10 @@ class CredentialLifecycleTest {
         }
     }
 
-    /** A peer's tunnels work without a valid certificate, and the first manager to come back renews it. */
+    /**
+     * Verifies that a peer renews a certificate that expired while all managers were down. Its tunnels work without a
+     * valid certificate, and the first manager to return renews it.
+     */
     @Test
     void peerRenewsCertificateThatExpiredDuringOutage() throws Exception {
         ServerEnvironment environment = TestCluster.environment().withCertificateLifetime(Duration.ofSeconds(15));
@@ -141,7 +144,7 @@ class CredentialLifecycleTest {
         }
     }
 
-    /** Simulates an outage of all managers that outlasts their certificates. */
+    /** Verifies that the cluster restarts after an outage during which all manager certificates expired. */
     @Test
     void clusterRestartsAfterAllManagerCertificatesExpire() throws Exception {
         InstantSource futureClock = () -> InstantSource.system()

@@ -94,7 +94,7 @@ class NetmapTamperingTest {
      * configuration.
      */
     private static final class RecordingBackend implements WireGuardBackend {
-        /** The peers of each full configuration that differs from the previous one. */
+        /** The peer set of each WireGuard configuration that the agent applied, without consecutive duplicates. */
         private final List<Set<String>> plans = new CopyOnWriteArrayList<>();
 
         private final AtomicInteger reads = new AtomicInteger();
@@ -339,7 +339,7 @@ class NetmapTamperingTest {
                 false);
     }
 
-    /** The attacker withholds all updates instead of forging any. */
+    /** Verifies that a node is reported as out of date when an attacker withholds its netmap updates. */
     @Test
     void reportsDriftWhenUpdatesAreWithheld() {
         proxy.setInterceptor((line, out) -> interceptions.incrementAndGet());

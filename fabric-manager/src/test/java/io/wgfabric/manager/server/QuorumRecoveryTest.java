@@ -200,7 +200,7 @@ class QuorumRecoveryTest {
     }
 
     /**
-     * Interrupts a recovery and retries it.
+     * Verifies that a manager refuses to start after an interrupted recovery until the recovery is retried.
      *
      * @param steps the number of steps completed before the process was killed
      */
@@ -261,7 +261,8 @@ class QuorumRecoveryTest {
     }
 
     /**
-     * A manager must be able to detect a recovery that excluded it, even if it stopped before replicating any state.
+     * Verifies that a joining manager saves the other managers' addresses before it opens its Raft log. A manager must
+     * be able to detect a recovery that excluded it, even if it stopped before replicating any state.
      */
     @Test
     void joinPersistsManagerAddressesBeforeOpeningLog() throws Exception {
@@ -302,7 +303,10 @@ class QuorumRecoveryTest {
         assertTrue(startupError("m3").contains("no longer a cluster member"));
     }
 
-    /** A voter that restarted empty under its old ID would lose the votes and entries that it had acknowledged. */
+    /**
+     * Verifies that a manager whose Raft log is missing refuses to start. A voter that restarted empty under its old ID
+     * would lose the votes and entries that it had acknowledged.
+     */
     @Test
     void managerWithMissingLogFailsToStart() throws Exception {
         FabricServer first = cluster.init("m1");

@@ -92,7 +92,7 @@ class SecretsOnDiskTest {
         return findings;
     }
 
-    /** A positive control, which shows that an empty scan result is meaningful. */
+    /** Verifies that the scanner finds a secret in every encoding, so that an empty scan result is meaningful. */
     @Test
     void scannerFindsEveryEncoding() {
         byte[] secret = KeyPairs.generateEd25519().getPrivate().getEncoded();

@@ -82,7 +82,10 @@ class StunServerTest {
         }
     }
 
-    /** Requests with a spoofed source address must not cause a flood of responses. */
+    /**
+     * Verifies that STUN responses are rate-limited per source address. Requests with a spoofed source address must not
+     * cause a flood of responses.
+     */
     @Test
     void rateLimitsResponsesPerSource() throws Exception {
         try (StunServer server = StunServer.start("127.0.0.1", 0);

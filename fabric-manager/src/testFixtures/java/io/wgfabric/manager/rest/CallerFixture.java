@@ -31,7 +31,10 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** Provides a client for each kind of caller in {@code rights.txt}, backed by running managers. */
+/**
+ * Runs managers and provides an API client for each kind of caller in the authorization matrix. The matrix is in
+ * {@code rights.txt}.
+ */
 final class CallerFixture implements AutoCloseable {
     /** Placeholder response for a stream that opened successfully and therefore never completes. */
     static final TestResponse STREAM_OPENED = new TestResponse(200, "", "", "", "", false, Version.HTTP_2);
@@ -89,7 +92,7 @@ final class CallerFixture implements AutoCloseable {
         return results;
     }
 
-    /** Registers a key for the manager so that a new sealing key can be wrapped for it. */
+    /** Registers the manager's public key, which a rotation of the cluster's secret encryption key requires. */
     static void registerManagerKey(TestManager manager) {
         ManagerServices services = new ManagerServices(
                 "127.0.0.1:1",
@@ -137,7 +140,11 @@ final class CallerFixture implements AutoCloseable {
         return call(client, route, node, manager, KeyPairs.generateP256());
     }
 
-    /** @param identity the key pair of the caller's certificate */
+    /**
+     * Calls a route with one client and returns the result.
+     *
+     * @param identity the key pair of the caller's certificate
+     */
     private static CallResult call(
             TestRestClient client, String route, NodeId node, TestManager manager, KeyPair identity) throws Exception {
         String method = route.substring(0, route.indexOf(' '));

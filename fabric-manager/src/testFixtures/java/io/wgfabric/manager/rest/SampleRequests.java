@@ -76,7 +76,11 @@ final class SampleRequests {
         return body(route, manager, KeyPairs.generateP256());
     }
 
-    /** @param identity the key pair of the caller's certificate */
+    /**
+     * Returns a fresh request body for a route and caller, or null if the route has none.
+     *
+     * @param identity the key pair of the caller's certificate
+     */
     static @Nullable String body(String route, TestManager manager, KeyPair identity) {
         String template = BODIES.get(route);
         if (template == null) {
@@ -108,7 +112,7 @@ final class SampleRequests {
                                 : "");
     }
 
-    /** Makes the node and the manager gateways. */
+    /** Configures both the given node and the manager as gateways for agentless devices. */
     private static void makeGateway(NodeId node, TestManager manager) {
         manager.context
                 .devices()

@@ -154,7 +154,11 @@ final class TestManager implements AutoCloseable {
         return new TestManager(AccessLevel.ADMIN, NetmapBroadcaster.STALL_TIMEOUT, UNLIMITED);
     }
 
-    /** @param access the role of the manager's only operator */
+    /**
+     * Starts a manager with one operator.
+     *
+     * @param access the role of the manager's only operator
+     */
     static TestManager start(AccessLevel access) {
         return new TestManager(access, NetmapBroadcaster.STALL_TIMEOUT, UNLIMITED);
     }
@@ -163,7 +167,11 @@ final class TestManager implements AutoCloseable {
         return new TestManager(AccessLevel.ADMIN, stallTimeout, UNLIMITED);
     }
 
-    /** @param burst the total number of unauthenticated requests allowed; the limit never refills */
+    /**
+     * Starts a manager that limits unauthenticated requests.
+     *
+     * @param burst the total number of unauthenticated requests allowed; the limit never refills
+     */
     static TestManager start(int burst) {
         return new TestManager(AccessLevel.ADMIN, NetmapBroadcaster.STALL_TIMEOUT, burst);
     }

@@ -42,7 +42,11 @@ final class TestRestClient {
                 request(path).method(method, BodyPublishers.ofString(text)).build());
     }
 
-    /** @param body an object or JSON text, or null for no body */
+    /**
+     * Sends a request with the given idempotency key and returns the response.
+     *
+     * @param body an object or JSON text, or null for no body
+     */
     TestResponse send(String method, String path, @Nullable Object body, String idempotencyKey)
             throws IOException, InterruptedException {
         String text = body instanceof String string ? string : Json.mapper().writeValueAsString(body);
@@ -52,7 +56,10 @@ final class TestRestClient {
                 .build());
     }
 
-    /** Opens a stream and closes it again. Returns the error response if it was rejected, otherwise null. */
+    /**
+     * Requests a streaming endpoint and closes the stream immediately. Returns the error response if it was rejected,
+     * otherwise null.
+     */
     @Nullable TestResponse tryOpenStream(String path) throws IOException, InterruptedException {
         HttpResponse<InputStream> response = http.send(request(path).build(), BodyHandlers.ofInputStream());
         try (InputStream body = response.body()) {

@@ -121,7 +121,7 @@ final class TestPeer {
                 .until(() -> fetchNetmap(client), text -> !text.isEmpty());
     }
 
-    /** Returns a copy of a netmap with the given epoch and revision, signed with the cluster's key. */
+    /** Returns a copy of a netmap with the given version (epoch and revision), signed with the cluster's key. */
     static String signNetmap(FabricServer server, byte[] sealingKey, Netmap template, long epoch, Revision revision) {
         return ClusterKeyring.open(server.fabric().view(), new Sealer(sealingKey))
                 .signer()

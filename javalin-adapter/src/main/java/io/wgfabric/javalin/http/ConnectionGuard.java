@@ -82,7 +82,7 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
     }
 
     /**
-     * Returns the client of a connection.
+     * Returns the state tracked for a client connection, or null if there is none.
      *
      * @param decrypted the endpoint inside the TLS connection
      */
@@ -183,7 +183,7 @@ final class ConnectionGuard extends Handler.Wrapper implements Connection.Listen
         private final EndPoint endPoint;
         private final String address;
 
-        /** The source address until the client authenticates, then its node or operator. */
+        /** The party that this connection counts against: its source address, or its authenticated node or operator. */
         private String owner;
 
         private boolean isAuthenticated;

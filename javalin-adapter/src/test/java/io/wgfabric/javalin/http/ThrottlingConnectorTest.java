@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class ThrottlingConnectorTest {
-    /** The number of clients, which exceeds both Java's default backlog and what throttling accepts during the test. */
+    /**
+     * The number of clients that connect during the test. It exceeds both Java's default backlog and the number that
+     * the throttled connector accepts.
+     */
     private static final int CLIENTS = 200;
 
     private static final int THREADS = 8 * Runtime.getRuntime().availableProcessors();

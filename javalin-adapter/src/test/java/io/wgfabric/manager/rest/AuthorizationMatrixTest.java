@@ -44,7 +44,7 @@ class AuthorizationMatrixTest {
         callers.close();
     }
 
-    /** Returns a row without its trailing note on privilege escalation. */
+    /** Returns a line of the permission matrix without its trailing note on privilege escalation. */
     private static String cells(String line) {
         return line.split("\\|", 2)[0];
     }

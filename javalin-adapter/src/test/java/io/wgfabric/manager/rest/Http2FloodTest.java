@@ -35,7 +35,11 @@ class Http2FloodTest {
         manager.close();
     }
 
-    /** @param frames supplies the frames for the i-th iteration */
+    /**
+     * Floods the manager with frames and asserts that it closes the connection.
+     *
+     * @param frames supplies the frames for the i-th iteration
+     */
     private static void assertConnectionClosed(byte[] preamble, IntFunction<byte[]> frames) throws Exception {
         try (RawSocketClient client = RawSocketClient.http2(manager, EMPTY)) {
             client.write(preamble);
@@ -71,7 +75,7 @@ class Http2FloodTest {
         assertConnectionClosed(EMPTY, i -> RawSocketClient.frame(RawSocketClient.PING, 0, 0, new byte[8]));
     }
 
-    /** CVE-2023-44487: streams that are opened and immediately reset. */
+    /** Verifies that the manager closes a connection that rapidly opens and resets streams (CVE-2023-44487). */
     @Test
     void closesConnectionOnRapidReset() throws Exception {
         assertConnectionClosed(EMPTY, i -> {
@@ -87,7 +91,7 @@ class Http2FloodTest {
         });
     }
 
-    /** CVE-2024-27316 and similar: a header block that never ends. */
+    /** Verifies that the manager closes a connection whose header block never ends (CVE-2024-27316). */
     @Test
     void closesConnectionOnContinuationFlood() throws Exception {
         assertConnectionClosed(

@@ -109,7 +109,7 @@ class MalformedHttpTest {
         assertEquals("0.0", manager.internalErrorCount(), "expected no internal errors");
     }
 
-    /** Opens more connections than the server has threads; each sends a partial body and then stalls. */
+    /** Verifies that stalled uploads do not block other clients, even if they outnumber the server's threads. */
     @Test
     @Tag("integration")
     void stalledUploadsDoNotBlockOtherClients() throws Exception {

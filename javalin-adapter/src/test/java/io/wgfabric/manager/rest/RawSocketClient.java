@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A raw connection to a manager, for sending requests that a regular HTTP client cannot produce. */
 final class RawSocketClient implements AutoCloseable {
-    /** HTTP/2 frame types (RFC 9113 section 6). */
+    /** The type code of an HTTP/2 HEADERS frame (RFC 9113 section 6). */
     static final int HEADERS = 1;
 
     static final int RST_STREAM = 3;
@@ -26,7 +26,7 @@ final class RawSocketClient implements AutoCloseable {
     static final int PING = 6;
     static final int CONTINUATION = 9;
 
-    /** HEADERS frame flags. */
+    /** The HTTP/2 frame flag that marks the end of a stream. */
     static final int END_STREAM = 1;
 
     static final int END_HEADERS = 4;
@@ -56,7 +56,11 @@ final class RawSocketClient implements AutoCloseable {
         return tls(manager, context(manager), protocol);
     }
 
-    /** @param identity the TLS context with the client certificate and trust manager */
+    /**
+     * Connects and performs the TLS handshake with the given client identity.
+     *
+     * @param identity the TLS context with the client certificate and trust manager
+     */
     static RawSocketClient tls(TestManager manager, SSLContext identity, String protocol) throws IOException {
         RawSocketClient tcp = tcp(manager);
         SSLSocket socket =

@@ -109,7 +109,11 @@ class RequestFuzzTest {
         assertEquals("0.0", manager.internalErrorCount());
     }
 
-    /** @param client a client that is allowed to use the route */
+    /**
+     * Builds a randomly corrupted request for a route.
+     *
+     * @param client a client that is allowed to use the route
+     */
     private static FuzzedRequest fuzzedRequest(
             Random random,
             TestManager manager,
@@ -135,7 +139,10 @@ class RequestFuzzTest {
         return new FuzzedRequest(client, method, String.join("", parts), body);
     }
 
-    /** Asserts that the state is unchanged, except for the audit log and request table, which record rejections. */
+    /**
+     * Asserts that the cluster state is unchanged, except where rejected requests are recorded. Those places are the
+     * audit log and the request table.
+     */
     private static void assertUnchanged(FabricView before, FabricView after, String description) {
         assertEquals(List.copyOf(before.nodes()), List.copyOf(after.nodes()), description);
         assertEquals(List.copyOf(before.tokens()), List.copyOf(after.tokens()), description);

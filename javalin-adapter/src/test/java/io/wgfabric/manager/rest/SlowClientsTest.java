@@ -33,10 +33,10 @@ class SlowClientsTest {
     private static final int CLIENTS_PER_KIND = 20;
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    /** Half the idle timeout of an authenticated connection. */
+    /** The test's short timeout, which is half the idle timeout of an authenticated connection. */
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(15);
 
-    /** Maximum connections per member in {@link #smallLimits}. */
+    /** The maximum number of connections per authenticated client in {@link #smallLimits}. */
     private static final int MAX_PER_MEMBER = 3;
 
     /** The default limits with shorter timeouts. */
@@ -253,7 +253,11 @@ class SlowClientsTest {
         return waiting;
     }
 
-    /** @param bodies the number of concurrent bodies of unknown length allowed per source */
+    /**
+     * Returns connection limits that are low enough for a test to reach.
+     *
+     * @param bodies the number of concurrent bodies of unknown length allowed per source
+     */
     private static ConnectionLimits smallLimits(int maxUnauthenticated, int bodies) {
         Duration longTimeout = Duration.ofMinutes(5);
         int kib = RestService.MAX_BODY_BYTES / 1024 + 1;
@@ -294,7 +298,10 @@ class SlowClientsTest {
         }
     }
 
-    /** A client that occupies all connection slots must not lock out later clients, even those at the same address. */
+    /**
+     * Verifies that the oldest unauthenticated connection is closed when the limit is reached. A client that occupies
+     * all connection slots must not lock out later clients, even those at the same address.
+     */
     @Test
     void evictsOldestUnauthenticatedConnectionAtLimit() throws Exception {
         int limit = 3;
@@ -322,7 +329,7 @@ class SlowClientsTest {
         }
     }
 
-    /** A peer certificate is limited to its share of connections; beyond that, its oldest is closed. */
+    /** Verifies that a node's oldest connection is closed when the node exceeds its connection limit. */
     @Test
     void evictsOldestConnectionOfMemberAtLimit() throws Exception {
         try (TestManager limited = TestManager.start(RestServer.frontend(smallLimits(100, 100)))) {
@@ -344,7 +351,10 @@ class SlowClientsTest {
         }
     }
 
-    /** One source must not be able to exhaust memory with occasional unauthenticated requests. */
+    /**
+     * Verifies that an unauthenticated connection is closed soon after its response. One source must not be able to
+     * exhaust memory with occasional unauthenticated requests.
+     */
     @Test
     void closesUnauthenticatedConnectionSoonAfterResponse() throws Exception {
         try (TestManager limited = TestManager.start()) {

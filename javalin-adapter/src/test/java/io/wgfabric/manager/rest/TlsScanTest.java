@@ -26,10 +26,10 @@ import tools.jackson.databind.JsonNode;
 class TlsScanTest {
     private static final Set<String> ABOVE_LOW = Set.of("MEDIUM", "HIGH", "CRITICAL", "WARN", "FATAL");
 
-    /** Matches a row in the table of accepted findings. */
+    /** Matches a row in the documented table of {@code testssl.sh} findings that are accepted as harmless. */
     private static final Pattern ACCEPTED_FINDING_ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\| \\S.*\\|$");
 
-    /** A finding about the scanner's own installation, which occurs only on some machines. */
+    /** The ID of the finding that {@code testssl.sh} reports about its own installation on some machines. */
     private static final String SCANNER_FINDING = "engine_problem";
 
     /** Maximum number of scans. A scan is repeated if any of its connections failed, because it is then incomplete. */

@@ -58,7 +58,7 @@ class WatchResourceTest {
         manager.close();
     }
 
-    /** Reads a watch stream and tracks the resulting netmap. */
+    /** Reads a netmap update stream and tracks the resulting netmap. */
     private final class WatchReader implements AutoCloseable {
         private final BufferedReader reader;
         private @Nullable VerifiedNetmap current;
@@ -101,12 +101,12 @@ class WatchResourceTest {
             return reader.readLine() == null;
         }
 
-        /** Returns the value of the next message of this kind. */
+        /** Returns the payload of the next stream message of the given kind. */
         JsonNode next(String kind) {
             return nextMessage(kind).path(kind);
         }
 
-        /** Returns the next message of this kind. */
+        /** Returns the next stream message of the given kind, skipping all others. */
         JsonNode nextMessage(String kind) {
             while (true) {
                 JsonNode line = next();
@@ -136,7 +136,7 @@ class WatchResourceTest {
                 manager.context.keyring().cluster(), manager.context.keyring()::trustBundle, manager.clock);
     }
 
-    /** Returns the query with which a node resumes from the netmap that it received on joining. */
+    /** Returns the query string that resumes a node's netmap stream from the version received on joining. */
     private String resumeQuery(TestManager.JoinedNode node) {
         VerifiedNetmap verified =
                 verifier().verify(Objects.requireNonNull(node.joinResponse().signedNetmap()), 1);
@@ -222,8 +222,8 @@ class WatchResourceTest {
     }
 
     /**
-     * When all managers restart together, all nodes reconnect at once, and sending each a full netmap would overload
-     * the managers.
+     * Verifies that a manager can send netmap deltas relative to the version that it had at startup. When all managers
+     * restart together, all nodes reconnect at once, and sending each a full netmap would overload the managers.
      */
     @Test
     void deltasAreAvailableFromStartupVersion() {
@@ -282,7 +282,7 @@ class WatchResourceTest {
         }
     }
 
-    /** An update costs one signature and one short message, regardless of the number of streams. */
+    /** Verifies that a netmap update is signed once and sent as one short message, however many streams are open. */
     @Test
     @Tag("integration")
     void updateIsSignedOnceForAllStreams() throws Exception {
@@ -325,7 +325,10 @@ class WatchResourceTest {
         }
     }
 
-    /** One node must not be able to use up all of a manager's streams. */
+    /**
+     * Verifies that a node's oldest netmap stream is closed when the node opens too many. One node must not be able to
+     * use up all of a manager's streams.
+     */
     @Test
     void evictsOldestStreamAtPerNodeLimit() throws Exception {
         TestRestClient client = manager.clientFor(manager.join("greedy"));

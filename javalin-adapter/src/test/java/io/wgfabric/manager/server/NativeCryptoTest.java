@@ -52,7 +52,10 @@ class NativeCryptoTest {
         assertTrue(NativeCrypto.install());
     }
 
-    /** The JDK and native providers must accept each other's signatures, or a mixed cluster would break. */
+    /**
+     * Verifies that the JDK and native crypto providers accept each other's signatures. A mixed cluster would otherwise
+     * break.
+     */
     @Test
     void nativeAndJdkSignaturesInteroperate() throws Exception {
         Provider nativeProvider = Security.getProviders()[0];

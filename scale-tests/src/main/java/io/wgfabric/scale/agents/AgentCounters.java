@@ -4,32 +4,35 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** Event counters shared by all simulated agents. */
 final class AgentCounters {
-    /** Attempts to open a watch stream. */
+    /** The number of attempts to open a netmap update stream. */
     final LongAdder streamAttempts = new LongAdder();
 
-    /** Watch streams that a manager rejected. */
+    /** The number of netmap update streams that a manager rejected. */
     final LongAdder rejectedStreams = new LongAdder();
 
-    /** Watch streams that were closed after an idle timeout. */
+    /** The number of netmap update streams that were closed after an idle timeout. */
     final LongAdder streamTimeouts = new LongAdder();
 
     final LongAdder deltas = new LongAdder();
 
     final LongAdder fullNetmaps = new LongAdder();
 
-    /** Deltas that did not follow the current netmap. Only verifying agents detect these. */
+    /**
+     * The number of netmap deltas that were not based on the agent's current netmap. Only verifying agents detect
+     * these.
+     */
     final LongAdder deltaGaps = new LongAdder();
 
-    /** Netmaps and deltas that verifying agents rejected. */
+    /** The number of netmaps and deltas that failed an agent's verification. */
     final LongAdder verificationFailures = new LongAdder();
 
-    /** Notices that a node has been removed from the cluster. */
+    /** The number of notices that agents received about their node's removal from the cluster. */
     final LongAdder removalNotices = new LongAdder();
 
     final LongAdder receivedChars = new LongAdder();
 
     final LongAdder heartbeats = new LongAdder();
 
-    /** Heartbeats that no manager accepted. */
+    /** The number of heartbeats that no manager accepted. */
     final LongAdder failedHeartbeats = new LongAdder();
 }

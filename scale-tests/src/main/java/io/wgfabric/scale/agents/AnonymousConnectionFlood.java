@@ -53,7 +53,7 @@ final class AnonymousConnectionFlood implements AutoCloseable {
     });
     private final List<AnonymousClient> clients = new ArrayList<>();
 
-    /** Successful and failed connection attempts. */
+    /** The number of successful connection attempts. */
     final LongAdder connects = new LongAdder();
 
     final LongAdder connectFailures = new LongAdder();

@@ -70,7 +70,7 @@ public final class AttackerMain {
         }
     }
 
-    /** Sends requests as fast as possible, opens unlimited watch streams and keeps changing its endpoints. */
+    /** Acts as a malicious peer that floods requests, opens unlimited netmap streams and changes its endpoints. */
     private void attackAsPeer(JoinedNode peer, List<String> managers) {
         ControlClient client = new ControlClient(peer.tls(), managers, null);
         String nodePath = "/v1/nodes/" + peer.node().id();
@@ -84,7 +84,10 @@ public final class AttackerMain {
         }
     }
 
-    /** Attempts privilege escalation, and floods the audit log to evict other actors' entries. */
+    /**
+     * Acts as a malicious operator that attempts privilege escalation and floods the audit log. The flood aims to evict
+     * other callers' entries.
+     */
     private void attackAsOperator(ControlClient operator) {
         while (!Thread.currentThread().isInterrupted()) {
             attempt(() -> operator.call("POST", "/v1/tokens", Map.of("role", "mgmt", "ttlSeconds", 600), Void.class));

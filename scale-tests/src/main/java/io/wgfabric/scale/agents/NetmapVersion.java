@@ -10,8 +10,8 @@ import java.security.MessageDigest;
 import java.util.Base64;
 
 /**
- * The netmap version that a simulated agent reports when it opens a watch stream. It is parsed without verifying the
- * signature, because one process cannot do the verification work of thousands of nodes.
+ * The netmap version that a simulated agent reports when it subscribes to netmap updates. It is parsed without
+ * verifying the signature, because one process cannot do the verification work of thousands of nodes.
  *
  * @param signer the signer's {@code x5t#S256}
  */
@@ -22,8 +22,8 @@ public record NetmapVersion(long epoch, long revision, String signer) {
     private static final String REVISION_FIELD = "\"revision\":";
 
     /**
-     * The number of Base64 characters of a netmap to decode, a multiple of four. The epoch and revision precede the
-     * member list.
+     * The number of leading Base64 characters to decode to find a netmap's version. It is a multiple of four. The epoch
+     * and revision precede the member list.
      */
     private static final int PREFIX_LENGTH = 400;
 
@@ -46,7 +46,7 @@ public record NetmapVersion(long epoch, long revision, String signer) {
         return new String(Base64.getUrlDecoder().decode(signed.base().split("\\.", -1)[1]), StandardCharsets.UTF_8);
     }
 
-    /** Returns the version after applying a delta, given as the raw watch stream line. */
+    /** Returns the version after applying a netmap delta, given as a raw line of the update stream. */
     NetmapVersion afterDelta(String delta) {
         String payload = SignedDelta.parse(delta).payload();
         return new NetmapVersion(parseLongField(payload, EPOCH_FIELD), parseLongField(payload, REVISION_FIELD), signer);
@@ -79,7 +79,7 @@ public record NetmapVersion(long epoch, long revision, String signer) {
         return epoch == 0 ? "" : "?epoch=" + epoch + "&revision=" + revision + signerParameter;
     }
 
-    /** Returns a copy without the signer, which makes the manager send a full netmap. */
+    /** Returns a copy that names no signing key, which makes the manager send a full netmap instead of a delta. */
     NetmapVersion withoutSigner() {
         return new NetmapVersion(epoch, revision, "");
     }

@@ -31,14 +31,14 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated agent that loads the managers like a real one but has no tunnel. It follows one manager's watch stream on
- * its own connection, sends heartbeats, and fails over with a real agent's timeouts when the stream ends or goes idle.
- * Only some agents verify netmap signatures.
+ * A simulated agent that puts the same load on the managers as a real one but has no tunnel. It follows one manager's
+ * watch stream on its own connection, sends heartbeats, and fails over with a real agent's timeouts when the stream
+ * ends or goes idle. Only some agents verify netmap signatures.
  */
 final class SimulatedAgent {
     /**
-     * The timeouts and backoff limits below match a real agent's. The extended connect timeout applies after a
-     * connection attempt has timed out.
+     * The timeout for connecting to a manager. This and the limits below match a real agent's. The extended connect
+     * timeout applies after a connection attempt has timed out.
      */
     private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1_500);
 
@@ -51,7 +51,7 @@ final class SimulatedAgent {
 
     private static final HttpFields JSON_HEADERS = HttpFields.build().put("Content-Type", "application/json");
 
-    /** A watch stream message that contains a full netmap. */
+    /** A message of the netmap update stream that contains a full netmap. */
     private record FullNetmapMessage(
             String netmap, @Nullable List<String> deltas) {}
 
@@ -74,7 +74,10 @@ final class SimulatedAgent {
 
     private @Nullable Long receivedAtNanos;
 
-    /** This field and the next three are guarded by this. */
+    /**
+     * The index of the manager that this agent currently uses. This field and the next three are guarded by
+     * {@code this}.
+     */
     private int managerIndex;
 
     private int failures;
@@ -103,7 +106,7 @@ final class SimulatedAgent {
     }
 
     /**
-     * Opens the watch stream and starts sending heartbeats.
+     * Opens the netmap update stream and starts sending heartbeats.
      *
      * @param onFirstMessage runs once, when the first watch message arrives
      */
@@ -173,7 +176,7 @@ final class SimulatedAgent {
         tasks.add(scheduler.schedule(this::connect, delayMillis, TimeUnit.MILLISECONDS));
     }
 
-    /** Closes the watch stream if its manager has crashed silently or is unresponsive. */
+    /** Closes the netmap update stream if the manager has crashed silently or is unresponsive. */
     private void checkTimeout() {
         WatchConnection current = connection;
         if (current != null && current.isTimedOut()) {
@@ -240,7 +243,7 @@ final class SimulatedAgent {
         }
     }
 
-    /** A connection to one manager and the watch stream on it. */
+    /** A connection to one manager and the netmap update stream on that connection. */
     private final class WatchConnection implements Stream.Listener {
         private final String manager;
         private final ByteArrayOutputStream lineBuffer = new ByteArrayOutputStream(512);
@@ -307,7 +310,7 @@ final class SimulatedAgent {
             lineBuffer.write(chunk, lineStart, chunk.length - lineStart);
         }
 
-        /** Also called after a stream reset or a lost connection. */
+        /** Disconnects from the manager when the stream ends, is reset or loses its connection. */
         @Override
         public void onClosed(Stream stream) {
             disconnect();
@@ -322,7 +325,9 @@ final class SimulatedAgent {
         }
     }
 
-    /** Handles one watch stream message. Ignores messages from a stream that has already been abandoned. */
+    /**
+     * Handles one message of the netmap update stream. Ignores messages from a stream that has already been abandoned.
+     */
     private synchronized void onMessage(WatchConnection source, String line) {
         if (connection != source) {
             return;

@@ -21,7 +21,7 @@ import java.util.function.BooleanSupplier;
 
 /** Runs the simulated agents of a load test: joins them, submits changes and measures propagation latency. */
 final class SimulatedAgentFleet implements AutoCloseable {
-    /** One in this many agents verifies netmap signatures. */
+    /** The sampling interval for netmap signature checks: only every n-th agent verifies signatures. */
     private static final int VERIFY_ONE_IN = 50;
 
     private static final int FIRST_PORT = 20_000;
@@ -108,8 +108,8 @@ final class SimulatedAgentFleet implements AutoCloseable {
     }
 
     /**
-     * Changes one agent's endpoints, retrying until the change is committed, and makes all agents watch for it. Each
-     * call uses the next agent, because a node's endpoint changes are rate-limited.
+     * Changes one agent's endpoints and makes all agents expect the resulting netmap update. Retries until the change
+     * is committed. Each call uses the next agent, because a node's endpoint changes are rate-limited.
      *
      * @param ackLatency records the acknowledgment latency
      * @return the {@link System#nanoTime} just before the first request

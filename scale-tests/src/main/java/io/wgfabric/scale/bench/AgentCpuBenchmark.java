@@ -34,7 +34,10 @@ public final class AgentCpuBenchmark {
     private static final int[] CLUSTER_SIZES = {10, 100, 1_000};
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    /** The number of changes per round. With their intervals, they span one period between full reconcile passes. */
+    /**
+     * The number of cluster changes (joins or policy updates) in each measurement round. With their intervals, they
+     * span one period between full reconcile passes.
+     */
     private static final int CHANGES_PER_ROUND = 10;
 
     private static final Duration CHANGE_INTERVAL = Duration.ofMillis(500);
@@ -54,7 +57,7 @@ public final class AgentCpuBenchmark {
      */
     private static final String AGENT_ADDRESS = "198.19.255.254";
 
-    /** {@code -Dbench.policies=true} measures access policy updates that affect every peer, instead of joins. */
+    /** Whether to measure policy updates that affect every peer instead of joins ({@code -Dbench.policies=true}). */
     private static final boolean MEASURE_POLICY_UPDATES = Boolean.getBoolean("bench.policies");
 
     /** A script that mounts a private /etc/hosts and socket directory for the agent, then execs its arguments. */

@@ -56,7 +56,7 @@ public final class FailoverClientMain {
         }
     }
 
-    /** Blocks while the client is stopped, then returns the member to prefer, or -1 for no change. */
+    /** Blocks while the client is paused, then returns the index of the member to try first, or -1 for no change. */
     private synchronized int awaitRunning() throws InterruptedException {
         while (!running) {
             wait();

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Controls an {@link FailoverClientMain} child process and records when each of its requests was acknowledged. */
+/** Controls a {@link FailoverClientMain} child process and records when each request was acknowledged. */
 final class FailoverClientProcess implements AutoCloseable {
     private final Process process;
     private final Writer out;

@@ -15,16 +15,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * Measures write unavailability when one member is silently partitioned from the network, with all its packets dropped
- * and no connection closed. Compares the fabric's Raft log with etcd at its default timings (100 ms heartbeat, 1000 ms
- * election timeout). Each cluster has a {@link WriteProbeMain}, and both lose a member at the same moment. The
- * partition heals once JGroups has detected it, which is when connections are closed, and both clusters accept writes
- * again.
+ * Measures how long writes are unavailable when one member is silently partitioned from the network. All its packets
+ * are dropped and no connection is closed. Compares the fabric's Raft log with etcd at its default timings (100 ms
+ * heartbeat, 1000 ms election timeout). Each cluster has a {@link WriteProbeMain}, and both lose a member at the same
+ * moment. The partition heals once JGroups has detected it, which is when connections are closed, and both clusters
+ * accept writes again.
  */
 public final class NodeIsolationBenchmark {
     /**
-     * How long writes must succeed for the client to count as steady. This is many times the normal gap and includes a
-     * burst.
+     * How long writes must keep succeeding before the cluster is considered stable. This is many times the normal gap
+     * and includes a burst.
      */
     private static final long STEADY_NANOS = TimeUnit.MILLISECONDS.toNanos(2_500);
 
@@ -68,7 +68,10 @@ public final class NodeIsolationBenchmark {
             return cluster.probeLog().status(0).coordinator().charAt(0) - 'a';
         }
 
-        /** Pauses the leader until an election starts, which is too brief for JGroups to suspect it. */
+        /**
+         * Forces a leader change by pausing the leader until an election starts. The pause is too brief for JGroups to
+         * suspect the member.
+         */
         private static int replaceLeader(NamespaceBenchmarkCluster cluster, int leader) {
             long term = cluster.probeLog().highestTerm();
             cluster.node(leader).pause();

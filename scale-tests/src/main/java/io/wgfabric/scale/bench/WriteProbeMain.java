@@ -137,8 +137,8 @@ public final class WriteProbeMain {
     }
 
     /**
-     * Retries with exponential backoff, because abandoned requests that are still in flight would keep a slow cluster
-     * overloaded.
+     * Schedules a retry of a failed write with exponential backoff. Without backoff, abandoned requests that are still
+     * in flight would keep a slow cluster overloaded.
      */
     private void scheduleRetry(long backoffMillis) {
         long nextBackoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);

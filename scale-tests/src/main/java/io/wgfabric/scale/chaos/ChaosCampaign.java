@@ -32,7 +32,7 @@ final class ChaosCampaign implements AutoCloseable {
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
     private static final int PROGRESS_INTERVAL_SECONDS = 5;
 
-    /** The longest run that snapshots frequently, so that even a short run takes several snapshots. */
+    /** The maximum duration of a run that counts as short and therefore takes Raft snapshots more often. */
     private static final Duration SHORT_RUN = Duration.ofMinutes(5);
 
     private static final int SHORT_RUN_SNAPSHOT_ENTRIES = 300;

@@ -42,7 +42,7 @@ final class ChaosScenarios {
     private static final int MIN_OPS_BLACKHOLE = 345;
     private static final int MIN_OPS_ISOLATION = 650;
 
-    /** The run duration to which the first three minimums apply. Shorter runs scale them down. */
+    /** The run duration for which the first three minimum counts above are specified. Shorter runs scale them down. */
     private static final int REFERENCE_RUN_SECONDS = 40;
 
     private ChaosScenarios() {}

@@ -34,7 +34,7 @@ import tools.jackson.databind.JsonNode;
  * {@link #stop}.
  */
 final class ChaosWorkload {
-    /** How long a client retries a request before leaving it to the resolver. */
+    /** How long a client retries a request before setting it aside as pending, to be retried later. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(4);
 
     private static final Duration RESOLVE_TIMEOUT = Duration.ofSeconds(1);

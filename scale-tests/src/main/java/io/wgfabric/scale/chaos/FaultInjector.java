@@ -19,18 +19,24 @@ import java.util.stream.Stream;
  */
 final class FaultInjector {
 
-    /** {@code -Dchaos.rare=true} adds manager address changes, and clock jumps of days and decades. */
+    /**
+     * Whether to also inject manager address changes and clock jumps of days and decades. Enabled by
+     * {@code -Dchaos.rare=true}.
+     */
     static final boolean RARE_FAULTS = Boolean.getBoolean("chaos.rare");
 
     /**
-     * The clock offsets to inject: within the certificate skew tolerance, and beyond the lifetime of a cached response,
-     * a token and a manager.
+     * The offsets by which a clock fault shifts a manager's clock. They range from within the certificate skew
+     * tolerance to beyond the lifetime of a cached response, a token and a manager.
      */
     private static final List<Duration> CLOCK_JUMPS = RARE_FAULTS
             ? List.of(Duration.ofSeconds(20), Duration.ofSeconds(61), Duration.ofDays(2), Duration.ofDays(50 * 365))
             : List.of(Duration.ofSeconds(20), Duration.ofSeconds(61));
 
-    /** A long partition must outlast the 6 s after which JGroups suspects a member and closes its connections. */
+    /**
+     * The minimum duration of a long network fault. It must exceed the 6 s after which JGroups suspects a member and
+     * closes its connections.
+     */
     private static final int LONG_FAULT_MIN_MILLIS = 12_000;
 
     private static final int LONG_FAULT_MAX_MILLIS = 60_000;
@@ -115,7 +121,7 @@ final class FaultInjector {
         blockLinks(links.stream().distinct().toList(), 500 + random.nextInt(8_000));
     }
 
-    /** Partitions a victim from one other member, while both can still reach all the others. */
+    /** Cuts the link between the target manager and one other manager, while both still reach all the others. */
     void partitionPair(Set<FabricNode> victims, List<FabricNode> members, boolean longLasting, Random random) {
         FabricNode victim = victims.iterator().next();
         List<FabricNode> others =

@@ -153,7 +153,7 @@ final class FinalStateChecker {
         }
     }
 
-    /** Checks all histories for linearizability and returns the totals by object type. */
+    /** Checks all recorded operation histories for linearizability and returns the totals by object type. */
     Map<String, KeyedHistories.CheckSummary> checkHistories() {
         Map<String, KeyedHistories.CheckSummary> summaries = new TreeMap<>();
         summaries.put("tokens", recorder.tokenHistories.check(recorder::recordViolation));

@@ -15,7 +15,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** Records the responses that chaos test clients receive, the resulting histories and any violations. Thread-safe. */
+/**
+ * Records the responses that chaos test clients receive, as operation histories, and any violations found. Thread-safe.
+ */
 final class HistoryRecorder {
     /**
      * A join token whose creation was acknowledged.

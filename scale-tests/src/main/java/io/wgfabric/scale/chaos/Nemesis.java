@@ -31,7 +31,7 @@ final class Nemesis {
     private static final int MIN_CLUSTER_SIZE = 3;
     private static final int MAX_CLUSTER_SIZE = 5;
 
-    /** The types of fault that the nemesis injects. */
+    /** The types of fault that can be injected. */
     private enum FaultType {
         KILL(true, false),
         KILL_LEADER(true, false),
@@ -56,7 +56,7 @@ final class Nemesis {
         PAUSE_MAJORITY(true, true),
         CUT_MAJORITY(true, true);
 
-        /** Whether the victims count as unavailable for the quorum. */
+        /** Whether the managers affected by this fault count as unavailable for the quorum. */
         final boolean takesVictimsDown;
 
         final boolean affectsMajority;
@@ -90,7 +90,7 @@ final class Nemesis {
     private volatile @Nullable WriteOutageTracker outages;
     private volatile boolean stopped;
 
-    /** Creates a nemesis for a run of the given total duration. */
+    /** Creates a fault scheduler for a run of the given total duration. */
     Nemesis(ChaosCluster cluster, HistoryRecorder recorder, Duration runDuration, long seed) {
         this.cluster = cluster;
         this.recorder = recorder;
@@ -189,7 +189,10 @@ final class Nemesis {
         return true;
     }
 
-    /** Allows the next membership change. Only one runs at a time, and never while a majority is down. */
+    /**
+     * Releases the permit that serializes membership changes, if the given fault type holds it. Only one change runs at
+     * a time, and never while a majority is down.
+     */
     private void releaseMembershipPermit(FaultType type) {
         if (type.changesMembership() || type.affectsMajority) {
             membershipPermit.release();

@@ -3,7 +3,7 @@ package io.wgfabric.scale.chaos;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiRequest;
 import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
 
-/** A write in the chaos workload, which builds its request and records its outcome in the histories. */
+/** A write in the chaos test workload, which builds its request and records the outcome for later checks. */
 interface WriteOperation {
     ApiRequest request();
 

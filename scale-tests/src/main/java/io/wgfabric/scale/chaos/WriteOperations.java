@@ -117,7 +117,7 @@ final class WriteOperations {
             return Base64.getEncoder().encodeToString(bytes);
         }
 
-        /** Derives the request ID in the same way as {@code NodeAdmission}. */
+        /** Returns the ID under which the audit log records this join, derived as in {@code NodeAdmission}. */
         @Override
         public String auditRequestId() {
             return "join:"

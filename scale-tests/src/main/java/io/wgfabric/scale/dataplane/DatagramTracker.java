@@ -10,7 +10,7 @@ final class DatagramTracker {
     static final int MAX_GAPS = 200;
     static final int MAX_MISSING = 100;
 
-    /** Enough for one day at 200 datagrams per second. */
+    /** The highest datagram sequence number tracked, enough for one day at 200 datagrams per second. */
     private static final long MAX_SEQUENCE = 20_000_000;
 
     private final int sender;

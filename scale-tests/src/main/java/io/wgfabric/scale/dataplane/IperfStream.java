@@ -31,8 +31,8 @@ final class IperfStream implements AutoCloseable {
             Pattern.compile("^\\[ *\\d+\\] +([\\d.]+)-([\\d.]+) +sec +([\\d.]+) ([KMG]?)Bytes .*");
 
     /**
-     * The longest duration that counts as a single interval. An interval can overrun if iperf3 waits for a CPU, but
-     * summary lines cover more.
+     * The maximum duration of an iperf3 output line that counts as one reporting interval, not as a summary. An
+     * interval can overrun if iperf3 waits for a CPU, but summary lines cover more.
      */
     private static final double MAX_INTERVAL_SECONDS = 0.45;
 

@@ -44,7 +44,7 @@ final class KeyRotationDriver {
         fabric.restClient().sendWithRetry("POST", "/v1/nodes/" + node.name() + "/rotate", null);
     }
 
-    /** Waits until all the nodes have finished rotating and have new keys in both interface slots. */
+    /** Waits until all the nodes have finished rotating and have new keys on both WireGuard interfaces. */
     Duration awaitCompletion(Map<FabricNode, Set<String>> oldKeys) {
         return Await.until(
                 "the key rotation of " + oldKeys.keySet() + " to complete",
@@ -54,7 +54,7 @@ final class KeyRotationDriver {
                 }));
     }
 
-    /** Waits until each node has had new keys in both interface slots, even if it is rotating again by then. */
+    /** Waits until each node has replaced the keys of both WireGuard interfaces, even if it is rotating again. */
     Duration awaitNewKeys(List<FabricNode> nodes) {
         Map<FabricNode, Set<String>> pending = currentKeys(nodes);
         return Await.until("new keys on " + nodes, Await.DEFAULT_TIMEOUT.multipliedBy(nodes.size()), () -> {

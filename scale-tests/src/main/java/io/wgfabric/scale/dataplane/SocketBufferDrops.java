@@ -24,7 +24,7 @@ record SocketBufferDrops(Map<String, Long> byNode) {
         return new SocketBufferDrops(counts);
     }
 
-    /** Returns the RcvbufErrors column of the "Udp:" lines, the first of which is the header. */
+    /** Returns the UDP RcvbufErrors counter from the contents of {@code /proc/net/snmp}. */
     static long receiveErrors(String snmp) {
         List<List<String>> udpRows = snmp.lines()
                 .filter(line -> line.startsWith("Udp: "))

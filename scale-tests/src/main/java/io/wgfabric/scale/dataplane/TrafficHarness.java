@@ -25,17 +25,20 @@ import org.jspecify.annotations.Nullable;
 final class TrafficHarness {
     static final Duration DATAGRAM_INTERVAL = Duration.ofMillis(5);
 
-    /** The upper limit of the control period, which keeps short runs short. */
+    /** The maximum duration of the control period, in which traffic is measured without any disruption. */
     private static final Duration MAX_CONTROL_PERIOD =
             Duration.ofSeconds(Integer.getInteger("fabric.control.seconds", 8));
 
     /**
-     * The target for the longest TCP stall, raised to twice the control period's stall if that is higher. After a
-     * socket buffer overflow, the TCP retransmission alone takes at least 200 ms.
+     * The target for the longest TCP stall. It is raised to twice the stall of the undisrupted control period if that
+     * is higher. After a socket buffer overflow, the TCP retransmission alone takes at least 200 ms.
      */
     private static final double STALL_TARGET_MILLIS = 200;
 
-    /** WireGuard's REKEY_TIMEOUT. A stall this long means that the tunnel was down, not that the machine was slow. */
+    /**
+     * The interval at which WireGuard retries a handshake (REKEY_TIMEOUT). A stall this long means that the tunnel was
+     * down, not that the machine was slow.
+     */
     private static final double HANDSHAKE_RETRY_MILLIS = 5_000;
 
     private static @Nullable FabricCluster sharedCluster;

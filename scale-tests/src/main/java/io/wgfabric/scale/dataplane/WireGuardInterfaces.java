@@ -32,7 +32,7 @@ final class WireGuardInterfaces {
 
     private WireGuardInterfaces() {}
 
-    /** Returns the public keys of all peers in both interface slots. */
+    /** Returns the public keys of all peers on the node's main and spare WireGuard interfaces. */
     static Set<String> peerKeys(FabricNode node) {
         Set<String> keys = new HashSet<>();
         boolean userspace = false;

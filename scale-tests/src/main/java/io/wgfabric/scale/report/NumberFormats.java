@@ -7,7 +7,7 @@ final class NumberFormats {
     private static final double MICROS_PER_MILLI = 1e3;
     private static final double MICROS_PER_SECOND = 1e6;
 
-    /** The smallest values that are displayed as 100 and as 10.0. */
+    /** The smallest value that is displayed as 100 after rounding to three significant digits. */
     private static final double ROUNDS_TO_HUNDRED = 99.95;
 
     private static final double ROUNDS_TO_TEN = 9.995;

@@ -7,8 +7,8 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramIterationValue;
 
 /**
- * Plots latency by percentile in the style of HdrHistogram, where each additional nine has the same width. The axis
- * ends at the highest percentile that the sample count can resolve, which is the maximum.
+ * Plots latency by percentile in HdrHistogram style, with 90%, 99%, 99.9% and so on evenly spaced. The axis ends at the
+ * highest percentile that the sample count can resolve, which is the maximum.
  */
 final class PercentilePlot {
     private static final double WIDTH = 520;

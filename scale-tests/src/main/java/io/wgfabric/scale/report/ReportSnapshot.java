@@ -53,7 +53,7 @@ record ReportSnapshot(
         return names;
     }
 
-    /** Returns the events that are not milestones. */
+    /** Returns the one-off events, such as kills and key rotations, that the timeline shows as markers. */
     List<NodeEvent> markers() {
         return events.stream().filter(event -> !event.type().isMilestone()).toList();
     }

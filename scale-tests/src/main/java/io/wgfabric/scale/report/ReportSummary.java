@@ -35,7 +35,7 @@ record ReportSummary(
             String file) {}
 
     /**
-     * How many nodes reached a milestone, and when.
+     * How many nodes reached a startup milestone, such as joining or the first ping, and when.
      *
      * @param lastSeconds the time from the start of the run until the last node reached it
      */

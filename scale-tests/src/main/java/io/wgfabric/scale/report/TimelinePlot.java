@@ -4,7 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Plots how many nodes had reached each milestone over time, with markers for events such as kills and key rotations.
+ * Plots over time how many nodes had reached each startup milestone, such as joining. Markers show events such as kills
+ * and key rotations.
  */
 final class TimelinePlot {
     private static final double WIDTH = 1080;

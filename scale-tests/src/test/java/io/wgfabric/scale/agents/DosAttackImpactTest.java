@@ -35,7 +35,7 @@ final class DosAttackImpactTest {
     private static final int REQUESTS = 1_000;
     private static final int JOINS = 10;
 
-    /** One in this many requests opens a new connection. */
+    /** The number of legitimate requests per newly opened connection. */
     private static final int REQUESTS_PER_NEW_CONNECTION = 10;
 
     private static final int ANONYMOUS_CONNECTIONS = 3_072;
@@ -108,7 +108,7 @@ final class DosAttackImpactTest {
         }
     }
 
-    /** Measures the service that legitimate clients get and returns the last cells of the table row. */
+    /** Measures how well legitimate clients are served during an attack and returns the results as table cells. */
     private static List<String> measure(FabricCluster cluster, String attacker) {
         ControlClient admin = cluster.adminClient();
         String token = cluster.createToken(Role.PEER, 0).text();

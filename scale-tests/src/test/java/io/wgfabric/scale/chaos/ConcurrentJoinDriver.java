@@ -55,6 +55,8 @@ final class ConcurrentJoinDriver {
     private final AtomicInteger steps = new AtomicInteger();
 
     /**
+     * Creates a driver that injects the given fault partway through the joins.
+     *
      * @param managers one client per manager; nodes are spread over them round-robin and retry with the next
      * @param triggerStep the sum of started and finished joins at which the fault is injected
      */

@@ -43,7 +43,10 @@ class SingleUseTokenTest {
     private static final int JOINS = 200;
     private static final int MANAGERS = 3;
 
-    /** The point at which each round kills the leader, as the sum of started and finished joins (up to 200 each). */
+    /**
+     * For each round, the count of join starts plus join completions at which the leader is killed. Each of the two
+     * counts reaches 200.
+     */
     private static final int[] KILL_STEPS = {210, 100, 150, 190, 201, 202, 205, 225, 250, 300};
 
     /**

@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Third-party software and host settings that the agent must coexist with, configured as their package and an
- * administrator would.
+ * Third-party network software and host settings that the agent must coexist with. Each is configured as its package
+ * and an administrator would configure it.
  *
  * <p>The scripts run as root on the node's host with these variables: {@code $LAB}, a directory shared with the VPN
  * server; {@code $SELF} and {@code $VPN}, the addresses of the host and of the VPN server; {@code $WEB}, an "internet"
@@ -136,7 +136,8 @@ public enum CoexistingSoftware {
             """),
 
     /**
-     * Uses strongSwan's userspace ESP, because not every test kernel supports ESP. The rules and routes are the same.
+     * The strongSwan IPsec VPN, run with userspace ESP because not every test kernel supports ESP. The rules and routes
+     * are the same.
      */
     STRONGSWAN(
             "strongSwan full tunnel",
@@ -243,6 +244,8 @@ public enum CoexistingSoftware {
     private final String script;
 
     /**
+     * Defines a piece of software by its requirements and setup scripts.
+     *
      * @param programs the required executables
      * @param configFiles the files and directories in {@code /etc} that the scripts modify
      * @param serverScript the script that runs first, on the VPN server or on the host's upstream router; may be empty
@@ -274,10 +277,7 @@ public enum CoexistingSoftware {
         return this == DHCLIENT;
     }
 
-    /**
-     * Returns whether this is a firewall that its administrator configured to block traffic, which the agent only
-     * reports.
-     */
+    /** Returns whether this is a firewall deliberately set to block traffic. The agent only reports such a firewall. */
     boolean blocksTraffic() {
         return this == UFW || this == NFTABLES_CLOSED;
     }

@@ -70,7 +70,9 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
                 "cleartext counters must detect unencrypted packets");
     }
 
-    /** Returns the cases to run. {@code -Dneighbours=UFW,DOCKER} selects a subset. */
+    /**
+     * Returns the third-party software to test, by default all of it. {@code -Dneighbours=UFW,DOCKER} selects a subset.
+     */
     static Stream<CoexistingSoftware> selectedSoftware() {
         String selection = System.getProperty("neighbours");
         return selection == null
@@ -187,8 +189,8 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
     }
 
     /**
-     * Returns the cleartext packet count. Software that reloads the whole ruleset deletes the host's counter, but not
-     * the one on the underlay network.
+     * Returns the number of overlay packets that leaked unencrypted outside the WireGuard tunnels. Software that
+     * reloads the whole ruleset deletes the host's counter, but not the one on the underlay network.
      */
     private long cleartextPackets(NamespaceHost host) {
         return network.backbone().countedPackets(CLEARTEXT_TABLE) + host.countedPackets(CLEARTEXT_TABLE);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Runs the four acceptance scenarios of the problem statement in order on one cluster of containers.
+ * Tests joining, leader failover, scale-out and key rotation, in order, on one cluster of containers.
  *
  * <ul>
  *   <li>{@code -Dfabric.managers=3}: number of managers after the first scenario; default 3

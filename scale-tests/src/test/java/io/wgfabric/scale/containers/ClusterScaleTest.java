@@ -92,7 +92,10 @@ final class ClusterScaleTest {
         report.addEntry("times", "all pairs probed after the joins", seconds(mesh.elapsed()), "s");
     }
 
-    /** Adds a peer's join timings, measured by its own clock, to the labeled series and to the timeline. */
+    /**
+     * Adds a peer's join timings to the report's latency series and timeline. They are measured by the peer's own
+     * clock.
+     */
     private void recordJoin(String label, FabricNode peer) {
         JoinTimings times = peer.joinTimings();
         Duration start = Duration.between(startTime, peer.startTime());

@@ -35,8 +35,8 @@ final class ControlPlaneOutageTest {
     private static final Duration SEND_INTERVAL = Duration.ofMillis(50);
 
     /**
-     * The timeout for new sessions. It exceeds the 10 s + 5 s that WireGuard waits for a reply before it starts a
-     * handshake.
+     * The maximum wait for new WireGuard sessions to be established. It exceeds the 10 s + 5 s that WireGuard waits for
+     * a reply before it starts a handshake.
      */
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(30);
 

@@ -74,7 +74,7 @@ final class NodeEvictionTest {
                 .toList();
     }
 
-    /** Starts the eviction and returns, for each node, the seconds until none of the keys is left on its interfaces. */
+    /** Evicts a node and returns, for each other node, the seconds until it has dropped the evicted node's keys. */
     private static List<Double> measureEviction(List<FabricNode> holders, Set<String> keys, Runnable evict) {
         holders.forEach(node -> assertTrue(
                 WireGuardInterfaces.peerKeys(node).stream().anyMatch(keys::contains),

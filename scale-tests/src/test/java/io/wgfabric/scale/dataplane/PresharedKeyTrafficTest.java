@@ -46,7 +46,7 @@ final class PresharedKeyTrafficTest {
                 && cluster.nodes().stream().allMatch(rotations::isIdle);
     }
 
-    /** Returns the PSKs keyed by {@code "node peer"}, each as it is configured on the first of the two. */
+    /** Returns the PSK that each node has configured for each peer, keyed by {@code "node peer"}. */
     private Map<String, String> presharedKeys() {
         Map<String, String> names = new HashMap<>();
         for (FabricNode node : cluster.nodes()) {
@@ -96,7 +96,10 @@ final class PresharedKeyTrafficTest {
         assertEquals(List.of(), outcome.violations());
     }
 
-    /** The interface is deleted too, so every PSK must come from the node's stored state. */
+    /**
+     * Verifies that a restarted agent restores its PSKs while all managers are down. The interface is deleted too, so
+     * every PSK must come from the node's stored state.
+     */
     @Test
     @Order(2)
     void agentRestoresPsksWithoutManagers() {

@@ -116,8 +116,8 @@ final class RollingUpgradeTest {
     }
 
     /**
-     * Managers of 0.1.0 use a different protocol, so the first upgraded manager has no quorum until a second one is
-     * upgraded.
+     * Restarts a manager with another version and waits until it reports that it has no quorum. Managers of 0.1.0 use a
+     * different protocol, so the first upgraded manager has no quorum until a second one is upgraded.
      */
     private static void switchVersionWithoutQuorum(FabricNode manager, Path launcher) {
         restartWith(manager, launcher);

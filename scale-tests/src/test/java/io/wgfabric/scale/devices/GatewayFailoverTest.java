@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("devices")
 final class GatewayFailoverTest extends NamespaceTestBase {
-    /** {@code -Dgateway.devices=50} runs the test at full scale. */
+    /** The number of WireGuard client devices in the test. {@code -Dgateway.devices=50} runs the test at full scale. */
     private static final int DEVICES = Integer.getInteger("gateway.devices", 4);
 
     private static final Duration PING_INTERVAL = Duration.ofMillis(100);

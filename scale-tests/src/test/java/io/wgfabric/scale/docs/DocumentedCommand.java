@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
  */
 record DocumentedCommand(String location, List<String> arguments, boolean complete) {
     /**
-     * Matches the start of a command, but not the end of a path or of a name such as wireguard-fabric, nor a user or
-     * volume name.
+     * Matches the start of a {@code fabric} command. It does not match the end of a path or of a name such as
+     * wireguard-fabric, nor a user or volume name.
      */
     private static final Pattern COMMAND =
             Pattern.compile("(?<![\\w./@-])(?<!-u )(?:\\./|/usr/bin/)?fabric (?=[a-z-]+(?:[^\\w/-]|$))");

@@ -111,7 +111,10 @@ final class DocumentedCommandsTest {
         assertAllParse(mentions, 80);
     }
 
-    /** {@code RunbookTest} executes these commands. */
+    /**
+     * Verifies that the setup in docs/COMPARISON.md takes the stated number of commands. {@code RunbookTest} executes
+     * these commands.
+     */
     @Test
     void comparisonPageCommandCountsAreCorrect() throws IOException {
         List<String> commands = MarkdownTranscript.read(ROOT.resolve("docs/COMPARISON.md")).entries().stream()

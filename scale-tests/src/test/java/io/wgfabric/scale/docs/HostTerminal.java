@@ -39,6 +39,8 @@ final class HostTerminal {
     private final Path sharedDirectory;
 
     /**
+     * Creates a terminal on the given test host.
+     *
      * @param sharedDirectory the directory that all hosts share; it holds the hosts file, the {@code fabric} launcher
      *     and files that are passed between hosts
      */

@@ -91,8 +91,8 @@ final class RunbookTest {
     }
 
     /**
-     * Runs an entry and returns a description of the mismatch, or an empty string. It does not throw on failure, so
-     * that later entries still run.
+     * Runs one documented command and describes any difference from its documented output. Returns an empty string if
+     * there is none. It does not throw on failure, so that later entries still run.
      */
     private String runEntry(TranscriptRunner runner, Entry entry) {
         StepResult result;

@@ -88,7 +88,10 @@ final class StageCoverageTest {
         assertContainsAll(matches("(?m)^ +bench (\\w+)", stages), benchmarks, "benchmarks without a stage");
     }
 
-    /** A benchmark in the test sources must be a tagged test, because no stage calls a main method there. */
+    /**
+     * Verifies that every main class in the test sources is used. A benchmark in the test sources must be a tagged
+     * test, because no stage calls a main method there.
+     */
     @Test
     void everyMainClassInTestSourcesIsUsed() {
         for (Path module : modules) {

@@ -13,15 +13,15 @@ import java.util.stream.Collectors;
  * IDs, keys, times, sizes and extra progress lines.
  */
 final class TranscriptMatcher {
-    /** Stands for any number of lines that the document omits. */
+    /** The placeholder that stands for any number of output lines that the document omits. */
     private static final String ELLIPSIS = "...";
 
     /** Matches progress lines, which are printed only if a step takes seconds, as it can on a busy host. */
     private static final Pattern PROGRESS = Pattern.compile("[Ww]aiting for .*");
 
     /**
-     * Matches the rows of {@code fabric doctor}, including wrapped lines, that depend on the WireGuard backend: the
-     * userspace one has more prerequisites than the kernel one.
+     * Matches the rows of {@code fabric doctor} output that depend on the WireGuard backend. This includes wrapped
+     * lines. The userspace backend has more prerequisites than the kernel one.
      */
     private static final Pattern BACKEND_ROW = Pattern.compile("(?m)^(wireguard|tun|limits) +ok .*(\\n +\\S.*)*");
 

@@ -41,9 +41,7 @@ final class TranscriptRunner implements AutoCloseable {
     /** Matches the log lines that a manager or agent mixes into its output. */
     private static final Pattern LOG_LINE = Pattern.compile("[0-9-]{10}T[0-9:.]+Z (DEBUG|INFO|WARN|ERROR) .*");
 
-    /**
-     * Expected outputs that cannot be awaited: none, and the {@code ?} marker for output that has yet to be recorded.
-     */
+    /** The documented outputs that give nothing to wait for: empty, or {@code ?} for output not yet recorded. */
     private static final Set<List<String>> UNSPECIFIED_OUTPUT = Set.of(List.of(), List.of("?"));
 
     private static final Pattern TOKEN = Pattern.compile("(server|peer) join --token (\\S{40,})");

@@ -188,7 +188,10 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
                 "mesh topology", await("the direct path to be restored", () -> web.isDirect(db) && db.isDirect(web)));
     }
 
-    /** The agent is stopped, as on a stolen laptop: it keeps its keys and tunnels and does not cooperate. */
+    /**
+     * Verifies that a removed peer loses access even if it ignores its removal. The agent is stopped, as on a stolen
+     * laptop: it keeps its keys and tunnels and does not cooperate.
+     */
     @Order(6)
     @Test
     void removedPeerIsLockedOutWithoutItsCooperation() {

@@ -29,10 +29,13 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("nat")
 final class NatTraversalTest extends NamespaceTestBase {
-    /** The outage target in seconds: up to 15 s to detect a dead path, then the new endpoint is tried. */
+    /**
+     * The longest acceptable outage in seconds. It allows up to 15 s to detect a dead path, plus time to try the new
+     * endpoint.
+     */
     private static final int MAX_OUTAGE_SECONDS = 20;
 
-    /** The only scenario in which the pair never gets a direct path. */
+    /** The name of the only scenario in which the two peers never get a direct path. */
     private static final String RELAYED_SCENARIO = "both symmetric";
 
     private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(20);
@@ -44,7 +47,11 @@ final class NatTraversalTest extends NamespaceTestBase {
         super(2, "scenario", "first reply", "direct", "pings");
     }
 
-    /** @param mapping the NAT's mapping behavior, or null for a host with a public address */
+    /**
+     * Adds a host, either behind a new NAT router or with a public address.
+     *
+     * @param mapping the NAT's mapping behavior, or null for a host with a public address
+     */
     private NamespaceHost addSite(@Nullable Mapping mapping) {
         NamespaceHost publicHost = addHost("r" + ++siteCount);
         if (mapping == null) {
@@ -55,8 +62,8 @@ final class NatTraversalTest extends NamespaceTestBase {
     }
 
     /**
-     * Joins two peers and counts lost pings from the first reply until the event ends. The second peer initiates the
-     * traffic.
+     * Joins two peers and counts the pings lost between them from the first reply until the given action ends. The
+     * second peer initiates the traffic.
      */
     private PingStats connectPair(String scenario, NamespaceHost first, NamespaceHost second, Runnable event) {
         FabricNode firstPeer = cluster.addPeer(first);
@@ -78,8 +85,8 @@ final class NatTraversalTest extends NamespaceTestBase {
     }
 
     /**
-     * Returns an event that disrupts a direct pair. The direct path either survives or is restored after a period on
-     * the relay.
+     * Returns an action that disrupts the two peers' direct path and waits until they are direct again. The direct path
+     * either survives or is restored after a period on the relay.
      */
     private Runnable disruptDirectPath(Runnable disruption) {
         return () -> {

@@ -38,7 +38,10 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
               - {from: "node:laptop", to: "tag:db", deny: [tcp, udp]}
             """;
 
-    /** Drops WireGuard packets between peers. This subnet contains all peers and no manager. */
+    /**
+     * The nftables ruleset that drops direct WireGuard packets between peers. Its subnet contains all peers and no
+     * manager.
+     */
     private static final String BLOCK_DIRECT_PATHS = """
             table inet lab-apart {
               chain between {

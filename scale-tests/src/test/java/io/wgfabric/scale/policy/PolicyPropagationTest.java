@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("policy")
 final class PolicyPropagationTest extends NamespaceTestBase {
-    /** {@code -Dspread.peers=100} runs the test at full scale. */
+    /** The number of peers in the mesh. {@code -Dspread.peers=100} runs the test at full scale. */
     private static final int PEERS = Integer.getInteger("spread.peers", 10);
 
     private int port = 20_000;

@@ -23,7 +23,7 @@ import tools.jackson.databind.JsonNode;
 /** Verifies that failures are still detected promptly while idle nodes skip heartbeats and reconcile passes. */
 @Tag("presence")
 final class IdlePresenceTest extends NamespaceTestBase {
-    /** With this many peers, an idle node runs a full reconcile pass every 15 s. */
+    /** The number of peers, chosen so that an idle node runs a full reconcile pass every 15 s. */
     private static final int PEERS = 18;
 
     private final List<FabricNode> peers = IntStream.rangeClosed(1, PEERS)

@@ -1,4 +1,4 @@
-/** End-to-end tests of heartbeats and presence. */
+/** End-to-end tests of heartbeats and of detecting whether nodes are online. */
 @NullMarked
 package io.wgfabric.scale.presence;
 

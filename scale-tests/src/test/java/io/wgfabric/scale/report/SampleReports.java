@@ -14,7 +14,11 @@ final class SampleReports {
 
     private SampleReports() {}
 
-    /** @param args the output directory */
+    /**
+     * Writes a large and a small sample report.
+     *
+     * @param args the output directory
+     */
     public static void main(String[] args) throws IOException {
         Path directory = Path.of(args[0]);
         System.out.println(large().write(directory.resolve("large")));

@@ -18,7 +18,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Verifies that a manager and two peers reconnect after one of their hosts abruptly changes its IP address. */
 abstract class AbstractAddressChangeTest extends NamespaceTestBase {
-    /** {@code -Daddress.rounds=20} produces the table in docs/NEIGHBOURS.md. */
+    /**
+     * The number of times that the address change is repeated. {@code -Daddress.rounds=20} produces the table in
+     * docs/NEIGHBOURS.md.
+     */
     private static final int ROUNDS = Integer.getInteger("address.rounds", 3);
 
     private static final String MANAGER_HOSTNAME = "managers.example";

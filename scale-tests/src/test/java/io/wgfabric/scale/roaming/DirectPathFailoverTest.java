@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 /** Verifies that two peers fail over to a relay and back when a firewall at one end blocks their direct path. */
 @Tag("roaming")
 final class DirectPathFailoverTest extends NamespaceTestBase {
-    /** {@code -Ddirect.rounds=20} produces the table in docs/DATAPLANE.md. */
+    /**
+     * The number of times that the failover is repeated. {@code -Ddirect.rounds=20} produces the table in
+     * docs/DATAPLANE.md.
+     */
     private static final int ROUNDS = Integer.getInteger("direct.rounds", 4);
 
     private static final Duration PING_INTERVAL = Duration.ofMillis(50);
@@ -25,7 +28,10 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
     /** The number of ping replies after which an agent has noticed the traffic. An idle agent checks only every 5 s. */
     private static final int WARM_UP_REPLIES = 110;
 
-    /** Drops packets before connection tracking, so that established flows are blocked too. */
+    /**
+     * The nftables ruleset that blocks the direct WireGuard path. It drops packets before connection tracking, so that
+     * established flows are blocked too.
+     */
     private static final String DROP_RULES = """
             table inet lab-between {
               chain cut {

@@ -28,7 +28,10 @@ final class ExitNodeTest extends NamespaceTestBase {
     private static final Address WEB_V6 = Address.parse("2001:db8:77::2");
     private static final String DEFAULT_ROUTES = "0.0.0.0/0,::/0";
 
-    /** Counts packets that leak over the peer's uplink: everything except WireGuard and traffic to managers. */
+    /**
+     * The nftables ruleset that counts packets that leak over the peer's uplink. It counts everything except WireGuard
+     * and traffic to managers.
+     */
     private static final String LEAK_COUNTERS = """
             table inet lab-leak {
               chain out {
@@ -41,7 +44,7 @@ final class ExitNodeTest extends NamespaceTestBase {
             }
             """;
 
-    /** Counts echo requests whose source address is not the exit node's. */
+    /** The nftables ruleset that counts echo requests whose source address is not the exit node's. */
     private static final String SOURCE_COUNTERS = """
             table inet lab-arrivals {
               chain in {
@@ -59,7 +62,7 @@ final class ExitNodeTest extends NamespaceTestBase {
     private final FabricNode peer;
     private final String rulesWithoutExitNode;
 
-    /** The value of the leak counter from the periods in which the peer used its own default route. */
+    /** The number of packets counted while the peer used no exit node, which are not leaks. */
     private long leakBaseline;
 
     ExitNodeTest() {
@@ -97,7 +100,10 @@ final class ExitNodeTest extends NamespaceTestBase {
                 .equals(status);
     }
 
-    /** Selects the exit node. The command returns once the uplink is blocked, so leaks are counted from then on. */
+    /**
+     * Makes the peer use the exit node and returns the time until the internet is reachable. The command returns once
+     * the uplink is blocked, so leaks are counted from then on.
+     */
     private Duration selectExitNode() {
         peer.runCli("peer", "exit-node", exitNode);
         leakBaseline = host.countedPackets("lab-leak");

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** Verifies that traffic to a site with two subnet routers fails over when the active router fails. */
 @Tag("routing")
 final class SubnetRouterFailoverTest extends NamespaceTestBase {
-    /** {@code -Dsite.rounds=20} runs the test at full scale. */
+    /** The number of times that the failover is repeated. {@code -Dsite.rounds=20} runs the test at full scale. */
     private static final int ROUNDS = Integer.getInteger("site.rounds", 2);
 
     private static final String SITE_SUBNET = "10.3.1.0/24";

@@ -87,8 +87,8 @@ public final class JvmCommands {
     }
 
     /**
-     * Returns the {@code fabric} command. It uses the launcher script if that started this process, and the main class
-     * otherwise.
+     * Returns the command line that starts the {@code fabric} CLI with the given JVM options. It uses the launcher
+     * script if that started this process, and the main class otherwise.
      */
     public static List<String> fabric(List<String> options) {
         String launcher = System.getProperty(LAUNCHER_PROPERTY);
@@ -99,7 +99,7 @@ public final class JvmCommands {
         return forMainClass(options, FabricMain.class);
     }
 
-    /** Returns a command that runs a launcher script without rebuilding, so that a lab uses one build throughout. */
+    /** Returns a command that runs a launcher script without rebuilding, so that all nodes use the same build. */
     public static List<String> launcher(String file, List<String> options) {
         return List.of("env", "FABRIC_BUILD=never", "FABRIC_JAVA_OPTS=" + String.join(" ", options), file);
     }

@@ -33,7 +33,7 @@ import tools.jackson.databind.JsonNode;
 public final class RestClient {
     private static final Duration TIMEOUT = Duration.ofMillis(2_500);
 
-    /** Extra time allowed for the proxy to report a result before the request counts as timed out. */
+    /** The extra time allowed for the {@link RestProxy} process to report a result before a request times out. */
     private static final long GRACE_MILLIS = 5_000;
 
     /**

@@ -114,9 +114,9 @@ final class ContainerMachine extends TestMachine {
     }
 
     /**
-     * Starts the image as a user would, ignoring the arguments. The node bootstraps, joins or resumes depending on its
-     * token and data directory. The token is passed in a root-only file so that it never appears in Docker API
-     * responses.
+     * Starts the container with the image's default entry point, ignoring the given arguments. The node bootstraps,
+     * joins or resumes depending on its token and data directory. The token is passed in a root-only file so that it
+     * never appears in Docker API responses.
      */
     @Override
     public void start(Map<String, String> environment, List<String> arguments) {

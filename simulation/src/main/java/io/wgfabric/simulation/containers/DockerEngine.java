@@ -27,7 +27,10 @@ final class DockerEngine {
 
     private static final Logger LOG = Logger.getLogger(DockerEngine.class.getName());
 
-    /** Strong references to the silenced loggers. java.util.logging loses the level of a garbage-collected logger. */
+    /**
+     * The silenced Testcontainers loggers, held strongly so that their levels stay set. java.util.logging loses the
+     * level of a garbage-collected logger.
+     */
     private static final List<Logger> SILENCED_LOGGERS =
             List.of(Logger.getLogger("org.testcontainers"), Logger.getLogger("tc"));
 

@@ -93,9 +93,9 @@ final class PersistentShell extends ResultCallback.Adapter<Frame> {
         }
     }
 
-    /** Buffers one command's output on one stream, up to the marker. */
+    /** Buffers a command's standard output or standard error until the end-of-command marker arrives. */
     private final class StreamBuffer {
-        /** Holds one byte per char, so that a UTF-8 sequence split across frames is decoded correctly. */
+        /** The buffered output, one byte per char, so that a UTF-8 sequence split across frames decodes correctly. */
         private final StringBuilder bytes = new StringBuilder();
 
         private int markerIndex = -1;

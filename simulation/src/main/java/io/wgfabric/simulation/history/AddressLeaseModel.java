@@ -32,8 +32,8 @@ public final class AddressLeaseModel
     public record Ok() implements Response {}
 
     /**
-     * A rejected operation: the address is held by another node, is in cool-down, or was released by a node that does
-     * not hold it.
+     * The response to a rejected lease operation. The address is held by another node, is in cool-down, or was released
+     * by a node that does not hold it.
      */
     public record Rejection() implements Response {}
 

@@ -201,7 +201,10 @@ public final class LinearizabilityChecker<S, I, O> {
         }
     }
 
-    /** Reverses {@link #lift}, relinking in the opposite order. */
+    /**
+     * Puts an operation's invocation and return events back into the event list, undoing {@link #lift}. They are
+     * relinked in the opposite order.
+     */
     private static void unlift(Event invocation) {
         if (invocation.returnEvent != null) {
             invocation.returnEvent.relink();

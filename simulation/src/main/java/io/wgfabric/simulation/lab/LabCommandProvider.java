@@ -2,7 +2,7 @@ package io.wgfabric.simulation.lab;
 
 import io.wgfabric.cli.CommandProvider;
 
-/** Registers the {@code lab} subcommand with the {@code fabric} CLI. */
+/** Registers {@code fabric lab}, which runs a local demo cluster, as a CLI subcommand. */
 public final class LabCommandProvider implements CommandProvider {
     @Override
     public Class<?> command() {

@@ -7,8 +7,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints one line per lab step, plus a live status line when the output is a terminal. Thread-safe. The rendering
- * thread runs until the process exits.
+ * Prints the progress of the local demo cluster: one line per step, plus a live status line on a terminal. Thread-safe.
+ * The rendering thread runs until the process exits.
  */
 final class LabConsole {
     private static final String SPINNER = "|/-\\";
@@ -25,7 +25,7 @@ final class LabConsole {
     private int frame;
     private boolean muted;
 
-    /** The result of a lab step. */
+    /** The result of one step of the demo. */
     enum StepStatus {
         OK("ok", "\u001b[32m"),
         FAILED("FAILED", "\u001b[1;31m"),

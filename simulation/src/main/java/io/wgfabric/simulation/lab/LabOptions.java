@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.lab;
 
 /**
- * The validated command-line options of {@code fabric lab}.
+ * The validated command-line options of {@code fabric lab}, which runs a local demo cluster.
  *
  * @param managers the number of managers, from 1 to {@link #MAX_MANAGERS}
  * @param peers the number of initial peers, from 2 to {@link #MAX_PEERS}; one more joins after the failover

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Collects the results of the lab's checks and prints the summary. Thread-safe. */
+/** Collects the results of the checks on the local demo cluster and prints the summary. Thread-safe. */
 final class LabReport {
 
     /**

@@ -37,7 +37,7 @@ final class LabRunner {
     }
 
     /**
-     * Runs the lab from setup to cleanup.
+     * Runs the demo cluster from setup to cleanup.
      *
      * @return the exit status, which is 0 only if every check passed
      * @throws LabException if this host cannot run the lab
@@ -98,7 +98,10 @@ final class LabRunner {
         return "images built";
     }
 
-    /** Runs the scenarios. A step that throws counts as a failed check and aborts the remaining steps. */
+    /**
+     * Runs the demo scenarios against the cluster. A step that throws counts as a failed check and aborts the remaining
+     * steps.
+     */
     private void runScenarios(FabricCluster fabric) {
         LabScenarios scenarios = new LabScenarios(fabric, console, report);
         try {
@@ -124,7 +127,7 @@ final class LabRunner {
         }
     }
 
-    /** Keeps the lab running for the user to explore until this process is terminated. */
+    /** Keeps the demo cluster running for the user to explore until this process is terminated. */
     private void keepRunning(FabricCluster fabric) {
         console.println(
                 "\nThe lab is still running (PID " + ProcessHandle.current().pid()
@@ -142,7 +145,7 @@ final class LabRunner {
         new Semaphore(0).acquireUninterruptibly();
     }
 
-    /** Removes the lab after Ctrl-C, SIGTERM or a terminal hangup. */
+    /** Removes the demo cluster after Ctrl-C, SIGTERM or a terminal hangup. */
     private void cleanUpOnShutdown(FabricCluster fabric) {
         if (running) {
             console.mute();

@@ -30,15 +30,15 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The four acceptance scenarios of the lab: join, leader failover, scale-out, and key rotation with token revocation.
- * They run in sequence on one cluster, with any engine that supports tunnels. A failed check is recorded and the run
- * continues; a step that cannot complete throws {@link LabException}.
+ * The four demo cluster scenarios: join, leader failover, scale-out, and key rotation with token revocation. They run
+ * in sequence on one cluster, with any engine that supports tunnels. A failed check is recorded and the run continues;
+ * a step that cannot complete throws {@link LabException}.
  */
 public final class LabScenarios {
     /** The time after a handshake at which a WireGuard session expires. */
     private static final long MAX_HANDSHAKE_AGE_SECONDS = 180;
 
-    /** The CPU weight of a node whose packet loss is measured. It equals a manager's weight. */
+    /** The CPU scheduling weight given to a node while its packet loss is measured. It equals a manager's weight. */
     private static final int CPU_WEIGHT = 16;
 
     /** The minimum number of managers that retains a quorum when one fails. */
@@ -218,7 +218,7 @@ public final class LabScenarios {
         checkFullMesh("Full mesh after all scenarios");
     }
 
-    /** Checks that a follower serves reads and writes, and revokes the token through it. */
+    /** Checks that a Raft follower serves reads and writes, and revokes the join token through that follower. */
     private String checkFollowerOperations(JoinToken token) {
         FabricNode leader = fabric.leader();
         FabricNode follower = fabric.managers().stream()

@@ -31,7 +31,10 @@ final class PrivateKeyScanner {
     /** A lookup table of the first two bytes of each secret, which rules out almost every offset in one step. */
     private final boolean[] firstPairs = new boolean[1 << (8 * PREFIX_BYTES)];
 
-    /** A lookup table of the next two bytes. A key may start with two zero bytes, which match most of memory. */
+    /**
+     * A lookup table of the third and fourth bytes of each secret. A key may start with two zero bytes, which match
+     * most of memory.
+     */
     private final boolean[] secondPairs = new boolean[firstPairs.length];
 
     private int maxSecretLength;

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  */
 public record ProcessUsage(String name, long residentKib, long anonymousKib, Duration cpu) {
     /**
-     * Prints {@code status} and {@code stat} for every process in the machine's network namespace or container.
+     * The shell script that prints the {@code /proc} status and stat files of every process on a test machine.
      * Tolerates processes that exit meanwhile.
      */
     private static final String SCRIPT = """

@@ -121,7 +121,7 @@ public abstract class TestMachine {
     }
 
     /**
-     * Returns the targets that do not reply to either of two pings within 0.5 s. The rate is limited to 100 pings per
+     * Pings each target twice and returns those that do not reply within 0.5 s. The rate is limited to 100 pings per
      * second, because each ping passes through WireGuard four times and more would only queue for the CPU.
      */
     public final Set<Address> unreachable(Collection<Address> targets) {

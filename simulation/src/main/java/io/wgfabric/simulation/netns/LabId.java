@@ -6,8 +6,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A unique prefix for the names of one lab's resources. It consists of the creating process's PID and a per-process
- * sequence number.
+ * A unique prefix for the names of one test network's namespaces and other resources. It consists of the creating
+ * process's PID and a per-process sequence number.
  */
 public record LabId(long pid, int number) {
     private static final AtomicInteger NEXT = new AtomicInteger(1);
@@ -18,7 +18,7 @@ public record LabId(long pid, int number) {
         return new LabId(ProcessHandle.current().pid(), NEXT.getAndIncrement());
     }
 
-    /** Parses a lab ID, or returns empty if the text is not one. */
+    /** Parses a test network ID, or returns empty if the text is not one. */
     static Optional<LabId> parse(String text) {
         Matcher matcher = PATTERN.matcher(text);
         return matcher.matches()
@@ -26,7 +26,7 @@ public record LabId(long pid, int number) {
                 : Optional.empty();
     }
 
-    /** Returns the ID of the lab that owns a network namespace, or empty if no lab does. */
+    /** Returns the ID of the test network that owns a network namespace, or empty if none does. */
     static Optional<LabId> ofNamespace(String namespace) {
         int dash = namespace.indexOf('-');
         return dash < 0 ? Optional.empty() : parse(namespace.substring(0, dash));

@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Records each lab on this host and its owner process, in one file per lab. This allows the resources of a killed lab
- * to be removed without touching running labs or unrelated namespaces.
+ * Records each test network on this host and its owner process, in one file per network. This allows the resources of a
+ * killed process to be removed without touching running networks or unrelated namespaces.
  */
 final class LabRegistry {
     private static final Path DIRECTORY = Path.of("/run/fabric-lab");
@@ -23,7 +23,7 @@ final class LabRegistry {
 
     private LabRegistry() {}
 
-    /** A lab whose owner process has exited. */
+    /** A test network whose owner process has exited. */
     record AbandonedLab(LabId id, Path directory) {}
 
     static void add(LabId id, Path directory) {
@@ -37,7 +37,7 @@ final class LabRegistry {
         }
     }
 
-    /** Unregisters a lab, and deletes the registry directory if this was the last one. */
+    /** Unregisters a test network, and deletes the registry directory if no other network remains. */
     static void remove(LabId id) {
         try {
             Files.deleteIfExists(DIRECTORY.resolve(id.toString()));

@@ -12,7 +12,7 @@ public final class LinkFaultInjector {
     /** A one-way partition in which {@code to} receives no packets from {@code from}. */
     public record BlockedLink(NamespaceHost from, NamespaceHost to) {}
 
-    /** Replaces all rules of a host atomically. */
+    /** The nftables template that atomically replaces all of a host's packet-dropping rules. */
     private static final String RULES = """
         table ip lab-links
         delete table ip lab-links
@@ -22,7 +22,7 @@ public final class LinkFaultInjector {
         }
         """;
 
-    /** Adds latency with netem, or falls back to a rate limit that queues packets if the kernel lacks netem. */
+    /** The script that adds latency with netem, or with a queuing rate limit if the kernel lacks netem. */
     private static final String DELAY_SCRIPT = "tc qdisc replace dev eth0 root netem delay 60ms 40ms"
             + " || tc qdisc replace dev eth0 root tbf rate 400kbit burst 16kb latency 400ms";
 

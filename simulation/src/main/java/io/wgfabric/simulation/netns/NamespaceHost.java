@@ -57,7 +57,10 @@ public final class NamespaceHost extends LocalMachine {
         return namespace;
     }
 
-    /** Runs the command in a new session, so that Ctrl-C reaches only the lab process, which then stops the hosts. */
+    /**
+     * Wraps a command so that it runs in this host's network namespace and in a new session. Ctrl-C then reaches only
+     * this process, which stops the hosts.
+     */
     @Override
     protected List<String> wrapCommand(List<String> command) {
         if (overlayPid != 0) {

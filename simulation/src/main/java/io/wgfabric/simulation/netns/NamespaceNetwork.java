@@ -119,7 +119,7 @@ public final class NamespaceNetwork extends TestNetwork {
     }
 
     /**
-     * Removes the resources left behind by killed labs.
+     * Removes the test network resources left behind by killed processes.
      *
      * @return the number of labs removed
      */

@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.netns;
 
 /**
- * Simulates a typical home NAT on a lab router using nftables. Inbound packets are allowed only in response to outbound
- * ones (address and port-dependent filtering, RFC 4787 section 5).
+ * Simulates a typical home NAT on a router of the test network, using nftables. Inbound packets are allowed only in
+ * response to outbound ones (address and port-dependent filtering, RFC 4787 section 5).
  */
 public final class NatRouter {
     /** The NAT mapping behavior (RFC 4787 section 4.1). */

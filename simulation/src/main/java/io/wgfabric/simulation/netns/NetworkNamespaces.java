@@ -12,7 +12,7 @@ final class NetworkNamespaces {
 
     private NetworkNamespaces() {}
 
-    /** Returns the names of all network namespaces, including those that do not belong to a lab. */
+    /** Returns the names of all network namespaces, including those that no test network owns. */
     static List<String> list() {
         return Shell.runChecked("ip", "netns", "list")
                 .out()

@@ -255,8 +255,8 @@ final class LinearizabilityCheckerTest {
     }
 
     /**
-     * Valid histories must pass. With one response mutated, they must fail unless the brute-force checker also accepts
-     * them.
+     * Verifies that the checker accepts valid histories and rejects those with one corrupted response. A corrupted
+     * history may pass only if the brute-force checker also accepts it.
      */
     @Test
     void acceptsValidHistoriesAndRejectsNonEquivalentMutations() {

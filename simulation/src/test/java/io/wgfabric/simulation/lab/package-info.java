@@ -1,4 +1,4 @@
-/** Tests for the checks and console output of {@code fabric lab}. */
+/** Tests for the checks and console output of the {@code fabric lab} demo command. */
 @NullMarked
 package io.wgfabric.simulation.lab;
 

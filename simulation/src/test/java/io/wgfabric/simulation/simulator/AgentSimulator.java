@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates agents that watch the managers for netmap updates. Like {@code NetmapPublisher}, a manager signs a new
+ * Simulates agents that receive netmap updates from the managers. Like {@code NetmapPublisher}, a manager signs a new
  * netmap when its content changes. Like {@code WatchStream}, it places the netmap in each stream's single slot. A keyed
  * hash replaces the EdDSA signature, which would dominate the run time and guards against attacks that are not
  * simulated.
@@ -95,7 +95,7 @@ final class AgentSimulator {
         }
     }
 
-    /** Makes the agent's manager publish its applied state. */
+    /** Makes the agent's manager publish the netmap for the state that it has applied. */
     private void publish(SimulatedCluster cluster, SimulatedAgent agent) {
         SimulatedRaftMember member = cluster.member(agent.manager());
         SimulatedProcess process = member == null ? null : member.process();

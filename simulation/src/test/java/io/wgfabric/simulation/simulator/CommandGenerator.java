@@ -37,7 +37,7 @@ final class CommandGenerator {
 
     private static final NodeEndpoints ENDPOINTS = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
 
-    /** A command and the actor that submits it. */
+    /** A generated command and the identity of the caller that submits it. */
     record GeneratedCommand(Actor actor, Command command) {}
 
     private long nodeCount;

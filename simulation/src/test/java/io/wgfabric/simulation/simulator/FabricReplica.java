@@ -41,7 +41,7 @@ final class FabricReplica implements SimulatedReplica {
         workload.checker().checkRestored(member, state);
     }
 
-    /** Returns a hash of the audit chains, which cover every command ever applied. */
+    /** Returns a hash of the state, derived from the audit log hash chains that cover every applied command. */
     @Override
     public long digest() {
         return (state.audit().lastHash().hashCode() * 31L

@@ -34,7 +34,7 @@ final class FabricWorkload {
     private static final Duration TIMEOUT = Duration.ofMillis(800);
 
     /**
-     * A decoded command envelope.
+     * A command decoded from a Raft log entry, with its fingerprint.
      *
      * @param fingerprint the result of {@link StateCodec#fingerprint}
      */
@@ -88,7 +88,7 @@ final class FabricWorkload {
         return agents;
     }
 
-    /** Returns whether the state machine uses cluster time rather than the proposer's clock. */
+    /** Returns whether the state machine uses the time agreed by the managers instead of the proposer's clock. */
     boolean usesClusterTime() {
         Cluster cluster = checker.latestState().cluster();
         return cluster != null && cluster.level() >= FeatureLevels.CLUSTER_TIME;

@@ -3,8 +3,8 @@ package io.wgfabric.simulation.simulator;
 import java.util.function.Function;
 
 /**
- * Searches for a simulation seed that kills a mutant. It is instantiated reflectively in a separate class loader, so
- * its signatures use only JDK types.
+ * Searches for a simulation seed that exposes a deliberately injected bug. It is instantiated reflectively in a
+ * separate class loader, so its signatures use only JDK types.
  */
 public final class FailingSeedFinder implements Function<long[], String> {
 

@@ -17,7 +17,10 @@ final class LivenessChecker {
     static final int COMMIT_TIMEOUTS = 20;
 
     static final int STABILITY_TIMEOUTS = 12;
-    /** The maximum number of leader changes after the commit. A member with a higher term may still force one. */
+    /**
+     * The maximum number of leader changes allowed after the test command has committed. A member with a higher term
+     * may still force one.
+     */
     static final int MAX_LEADER_CHANGES = 1;
 
     private static final int ROUNDS_BETWEEN_COMMANDS = 8;

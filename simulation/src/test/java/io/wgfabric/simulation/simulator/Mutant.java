@@ -20,8 +20,8 @@ import org.jspecify.annotations.NullMarked;
 import org.pcollections.TreePMap;
 
 /**
- * A deliberate bug for mutation testing, defined by replacing a source snippet that occurs exactly once in one
- * production file.
+ * A deliberate bug for mutation testing, defined as a text replacement in one production source file. The replaced
+ * snippet must occur exactly once.
  *
  * @param file the path relative to the project root
  * @param fullStack whether detection requires the real state machine and agents rather than Raft alone
@@ -30,14 +30,14 @@ import org.pcollections.TreePMap;
 record Mutant(String name, String file, String snippet, String replacement, boolean fullStack, int maxSeeds) {
 
     /**
-     * Compiles the mutant and runs the simulator against it. Returns the first failing seed and its violation, or an
-     * empty string if the mutant survives.
+     * Compiles the mutated source and runs the simulator against it. Returns the first failing seed and its violation,
+     * or an empty string if the mutant survives.
      */
     String run(Path projectRoot, Path outputDirectory) throws IOException, ReflectiveOperationException {
         return run(projectRoot, outputDirectory, FailingSeedFinder.class);
     }
 
-    /** Compiles the mutant and runs the given detector against it. */
+    /** Compiles the mutated source and runs the given bug detector class against it. */
     String run(Path projectRoot, Path outputDirectory, Class<? extends Function<long[], String>> detector)
             throws IOException, ReflectiveOperationException {
         Path source = projectRoot.resolve(file);
@@ -68,7 +68,7 @@ record Mutant(String name, String file, String snippet, String replacement, bool
         return instance.apply(new long[] {1, maxSeeds, fullStack ? 1 : 0});
     }
 
-    /** Returns the class path needed to compile a mutant, regardless of how the test was launched. */
+    /** Returns the class path needed to compile the mutated source, regardless of how the test was launched. */
     private static String classPath() {
         return Stream.of(Command.class, FabricStateMachine.class, RaftCore.class, NullMarked.class, TreePMap.class)
                 .map(type -> Path.of(URI.create(type.getProtectionDomain()

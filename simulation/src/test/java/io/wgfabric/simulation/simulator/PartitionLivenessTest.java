@@ -21,7 +21,7 @@ class PartitionLivenessTest {
     private static final int ONE_WAY_PATTERNS = 300;
 
     /**
-     * Tries every combination of blocked links.
+     * Verifies that a fully connected majority makes progress under every combination of blocked links.
      *
      * @param expectedPatterns the number of combinations that leave a fully connected majority
      */

@@ -26,7 +26,10 @@ class PowerFailureTest {
         assertEquals("", new PowerFailureChecker().apply(new long[0]));
     }
 
-    /** The simulator cannot kill these mutants, because it replaces the mutated disk implementation. */
+    /**
+     * Verifies that the power failure check detects a deliberately removed fsync call. The simulator cannot detect it,
+     * because it replaces the mutated disk implementation.
+     */
     @ParameterizedTest
     @CsvSource({
         "file contents are never fsynced, channel.force(metadata);",

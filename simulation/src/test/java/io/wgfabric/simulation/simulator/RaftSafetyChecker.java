@@ -50,8 +50,8 @@ final class RaftSafetyChecker {
     }
 
     /**
-     * Returns whether the cluster ever had a single voter, and therefore a single clock. Two concurrent removals can
-     * cause this.
+     * Returns whether the cluster ever had a single voter, whose clock alone then determined the time. Two concurrent
+     * removals can cause this.
      */
     boolean hadSingleVoter() {
         return hadSingleVoter;
@@ -114,8 +114,8 @@ final class RaftSafetyChecker {
     }
 
     /**
-     * Checks that a membership change starts only after the previous one and an entry of the leader's own term are
-     * committed (section 4.1 and its 2015 correction).
+     * Checks that a leader starts a membership change only when Raft allows it. The previous change and an entry of the
+     * leader's own term must be committed (section 4.1 and its 2015 correction).
      */
     void checkMembershipChange(String leader, RaftEntry change, long previousConfigIndex, boolean established) {
         if (!established) {

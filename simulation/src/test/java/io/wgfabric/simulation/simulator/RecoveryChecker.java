@@ -48,8 +48,8 @@ final class RecoveryChecker {
     }
 
     /**
-     * Runs one round and returns the log index that must be committed. The target is set by submitting a command once
-     * there is a leader.
+     * Runs one scheduler round and returns the log index that must commit for the cluster to count as recovered. The
+     * target is set by submitting a command once there is a leader.
      */
     private long runRound(int round, long previousTarget) {
         scheduler.runRound();

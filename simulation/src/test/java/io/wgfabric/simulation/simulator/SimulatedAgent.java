@@ -6,7 +6,8 @@ import io.wgfabric.core.netmap.Netmap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A model of one agent's memory, disk and watch stream. It must accept and reject the same netmaps as {@code Agent}.
+ * A model of one agent's memory, disk and netmap update stream. It must accept and reject the same netmaps as
+ * {@code Agent}.
  */
 final class SimulatedAgent {
     private static final long MAC_KEY = 0x6a09e667f3bcc909L;
@@ -27,7 +28,7 @@ final class SimulatedAgent {
         }
     }
 
-    /** The final message of a watch stream, which reports that the node was removed or quarantined. */
+    /** The final message of a netmap update stream, which reports that the node was removed or quarantined. */
     private record EvictionNotice(boolean removed, Revision revision) {}
 
     private final NodeId node;
@@ -36,7 +37,10 @@ final class SimulatedAgent {
     private @Nullable Netmap stored;
     private boolean quarantined;
     private boolean removed;
-    /** The stream's single-slot buffers. A newer message replaces one that has not been sent yet. */
+    /**
+     * The netmap that is waiting to be sent to this agent, or null. A newer message replaces one that has not been sent
+     * yet.
+     */
     private @Nullable SignedNetmap pendingNetmap;
 
     private @Nullable EvictionNotice pendingEviction;
@@ -84,7 +88,7 @@ final class SimulatedAgent {
         pendingEviction = new EvictionNotice(wasRemoved, revision);
     }
 
-    /** Receives the pending message from the stream, if any. */
+    /** Receives the pending message from the netmap update stream, if any. */
     void receive(AgentSimulator agents) {
         SignedNetmap signed = pendingNetmap;
         EvictionNotice notice = pendingEviction;
@@ -130,7 +134,7 @@ final class SimulatedAgent {
         quarantined = !removed;
     }
 
-    /** Returns whether the agent has the content of the latest netmap, or knows that it is excluded from it. */
+    /** Returns whether the agent has the latest netmap's content, or knows that its node was evicted. */
     boolean isUpToDate(Netmap latest) {
         Netmap active = current;
         return latest.member(node).isEmpty() ? quarantined : active != null && active.contentEquals(latest);

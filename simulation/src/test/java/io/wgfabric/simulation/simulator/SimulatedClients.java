@@ -20,7 +20,7 @@ final class SimulatedClients {
 
     private final SimulatedCluster cluster;
     private final ArrayDeque<Runnable> pendingChecks = new ArrayDeque<>();
-    /** The log index of each opaque command, by command ID. */
+    /** The Raft log index of each test command that has no meaning to the state machine, by command ID. */
     private final Map<Long, Long> indexByCommand = new HashMap<>();
 
     private long scannedIndex;

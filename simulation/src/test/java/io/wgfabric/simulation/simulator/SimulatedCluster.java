@@ -223,7 +223,7 @@ final class SimulatedCluster {
         notifyConnectivity();
     }
 
-    /** Erases a member's disk under the same condition as {@link #replace}, but keeps its ID. */
+    /** Erases a member's disk but keeps its ID, provided that the other intact members still form a quorum. */
     void wipe(SimulatedRaftMember victim, SplittableRandom actionRandom) {
         if (!victim.isLost() && isQuorum(id -> !id.equals(victim.id()) && isIntact(id))) {
             trace.add("wipe " + victim.id());

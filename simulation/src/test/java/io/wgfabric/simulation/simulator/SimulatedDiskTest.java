@@ -59,7 +59,10 @@ class SimulatedDiskTest {
         assertEquals(0, disk.size(FILE));
     }
 
-    /** After a failed sync the member halts, and its next process reads cached data that is not yet on disk. */
+    /**
+     * Verifies that reopening the write-ahead log makes an entry durable whose earlier sync failed. After a failed sync
+     * the member halts, and its next process reads cached data that is not yet on disk.
+     */
     @Test
     void reopeningLogPersistsEntryWhoseSyncFailed() throws IOException {
         WriteAheadLog wal = open();

@@ -49,7 +49,7 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
     private long checkedTerm;
     private @Nullable VoterConfiguration checkedConfiguration;
     private boolean wasLeader;
-    /** Whether the member became leader in this step and the checker has not been notified yet. */
+    /** Whether the member became leader in this step and the Raft safety checker has not been notified yet. */
     private boolean justElected;
 
     private PendingProposals.@Nullable Leadership leadership;
@@ -222,8 +222,8 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
     }
 
     /**
-     * Reports an election win to the checker after the step's writes. A sole voter wins before its vote is durable, so
-     * a crash in between means that no leader was elected.
+     * Reports an election win to the Raft safety checker, once the current step's disk writes are done. A sole voter
+     * wins before its vote is durable, so a crash in between means that no leader was elected.
      */
     private void reportElection() {
         if (justElected) {
@@ -232,7 +232,7 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
         }
     }
 
-    /** Records all writes of the step as durable, because from this point the member acknowledges them to others. */
+    /** Records the current step's disk writes as durable, because the member now acknowledges them to others. */
     private void recordDurable(RaftEffects effects) {
         if (sentCount < Integer.MAX_VALUE) {
             sentCount = Integer.MAX_VALUE;
@@ -295,7 +295,7 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
     }
 
     /**
-     * Returns whether this member is the leader and has committed an entry in its term, which must happen without
+     * Returns whether this member is the leader and has committed an entry in its term. This must happen even without
      * client requests.
      */
     boolean isEstablished() {

@@ -18,8 +18,8 @@ final class SimulatedRaftMember {
     }
 
     /**
-     * The possible clock rates, in eighths of real time. Most are accurate. A slow clock keeps a deposed leader active
-     * long after a new election.
+     * The possible speeds of a member's clock, where 8 is the speed of real time. Most are accurate. A slow clock keeps
+     * a deposed leader active long after a new election.
      */
     private static final int[] CLOCK_RATES = {1, 2, 4, 8, 8, 8, 8, 8};
 
@@ -30,9 +30,9 @@ final class SimulatedRaftMember {
     private final long seed;
 
     private SimulatedDisk disk;
-    /** The clock rate, in eighths of real time. Safety must not depend on clocks. */
+    /** The speed of this member's clock, where 8 is the speed of real time. Safety must not depend on clocks. */
     private int clockRate;
-    /** The local time and the simulated global time at the last change of the clock rate. */
+    /** The member's local time when its clock speed last changed. */
     private long localBaseMillis;
 
     private long globalBaseMillis;
@@ -41,9 +41,9 @@ final class SimulatedRaftMember {
     private Duration clockSkew = Duration.ZERO;
 
     private DurabilityChecker durable = new DurabilityChecker();
-    /** The durable state of wiped disks, which counted toward earlier commits. */
+    /** The records of what this member's erased disks held, which still counts toward earlier commits. */
     private final List<DurabilityChecker> wipedDisks = new ArrayList<>();
-    /** The identity used for vote checks, which changes with each new disk. */
+    /** The ID under which the one-vote-per-term check tracks this member. It changes with each new disk. */
     private String voterId;
 
     private @Nullable SimulatedProcess process;
@@ -92,7 +92,8 @@ final class SimulatedRaftMember {
     }
 
     /**
-     * Returns the identity used for vote checks. A member with a wiped disk has forgotten its votes and may vote again.
+     * Returns the ID under which the one-vote-per-term check tracks this member. A member with a wiped disk has
+     * forgotten its votes and may vote again.
      */
     String voterId() {
         return voterId;
@@ -123,7 +124,7 @@ final class SimulatedRaftMember {
         return process != null;
     }
 
-    /** Records the effects that are being executed, or null once they are complete. */
+    /** Records the Raft core's output (writes and messages) that is being executed, or null once it is done. */
     void setInFlightEffects(@Nullable RaftEffects effects) {
         inFlightEffects = effects;
     }

@@ -8,7 +8,10 @@ import java.util.SplittableRandom;
 /** The complete input of a simulation run, generated from one seed before the run starts. */
 public record SimulationScenario(long seed, SimulationProfile profile, List<SimulationAction> actions) {
 
-    /** One in this many seeds runs the real state machine and agents. The others use a hash as the state. */
+    /**
+     * The sampling interval for full simulations: one seed in n runs the real state machine and agents. The others use
+     * a hash as the state.
+     */
     public static final int FULL_STACK_ONE_IN = 10;
 
     /** The default number of actions in a scenario. */

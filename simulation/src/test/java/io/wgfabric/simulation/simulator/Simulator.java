@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs a scenario in the deterministic simulator. Runs are independent and may execute concurrently. */
 public final class Simulator {
-    /** Strong references to the silenced loggers. The JDK loses the level of a garbage-collected logger. */
+    /**
+     * The loggers silenced during simulation, held strongly so that their levels stay set. The JDK loses the level of a
+     * garbage-collected logger.
+     */
     private static final List<Logger> SILENCED_LOGGERS =
             List.of(Logger.getLogger(LogApplier.class.getName()), Logger.getLogger(ClusterClock.class.getName()));
 

@@ -38,11 +38,14 @@ final class StateMachineChecker {
 
     private record RequestKey(Actor.Kind kind, String actor, RequestId request) {}
 
-    /** An outcome with its cached encoding. */
+    /** A command's outcome together with its serialized bytes. */
     @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
     private record EncodedOutcome(Outcome outcome, byte[] encoded) {}
 
-    /** The minimum token or quarantine duration that must not expire during a run, which simulates only seconds. */
+    /**
+     * The token or quarantine lifetime at or above which an expiry during a run counts as a violation. A run simulates
+     * only seconds.
+     */
     private static final Duration LONG_TTL = Duration.ofHours(1);
 
     private final InstantSource trueTime;
@@ -134,7 +137,7 @@ final class StateMachineChecker {
         }
     }
 
-    /** Checks that one skewed clock can neither advance the cluster time nor expire a token or quarantine early. */
+    /** Checks that one skewed clock cannot advance the replicated time or expire a token or quarantine early. */
     private void checkTime(Command command, FabricStateMachine.ApplyResult result) {
         if (hadSingleVoter.getAsBoolean()) {
             return;

@@ -77,7 +77,7 @@ public record AddressAllocator(
      */
     public record AddressHold(Instant until, @Nullable TokenId token) {}
 
-    /** The key of the expiry queue, ordered by address family and then by expiry time. */
+    /** The sort key of an address hold in the expiry queue: address family, then expiry time. */
     public record HoldExpiry(Instant until, Address address) implements Comparable<HoldExpiry> {
         /** Returns a key that sorts before every hold of the given address family. */
         static HoldExpiry first(boolean v4) {
@@ -95,7 +95,10 @@ public record AddressAllocator(
         }
     }
 
-    /** The key of the reservation index. A name has at most one reserved address per family. */
+    /**
+     * The key by which address reservations are indexed: node name and address family. A name has at most one reserved
+     * address per family.
+     */
     public record ReservationKey(NodeName name, boolean v4) implements Comparable<ReservationKey> {
         @Override
         public int compareTo(ReservationKey other) {
@@ -195,7 +198,7 @@ public record AddressAllocator(
         return first == null || first.until().isAfter(now) ? null : first.address();
     }
 
-    /** Returns the hold of the given address family that expires first, or null if there is none. */
+    /** Returns the address hold (allocation block) that expires first in a family, or null if there is none. */
     public @Nullable HoldExpiry earliestExpiry(boolean v4) {
         HoldExpiry first = expiryQueue.ceilingKey(HoldExpiry.first(v4));
         return first == null || first.address().isV4() != v4 ? null : first;
@@ -270,7 +273,7 @@ public record AddressAllocator(
         return hold == null ? null : hold.token();
     }
 
-    /** Returns the unexpired hold on the address, or null if there is none. */
+    /** Returns the unexpired hold that blocks allocation of the address, or null if there is none. */
     public @Nullable AddressHold activeHold(Address address, Instant now) {
         AddressHold hold = holds.get(address);
         return hold == null || !hold.until().isAfter(now) ? null : hold;

@@ -25,7 +25,7 @@ public record CommandEnvelope(
         Command command,
         @Nullable Instant running,
         @Nullable String manager) {
-    /** A timestamp that never advances the state's time. */
+    /** The placeholder timestamp for a command whose time is unknown. It never advances the state's time. */
     public static final Instant UNKNOWN_TIME = Instant.EPOCH;
 
     /**
@@ -52,12 +52,12 @@ public record CommandEnvelope(
         }
     }
 
-    /** Creates an envelope in the format used below feature level 3. */
+    /** Creates an envelope without the cluster uptime, the format used below feature level 3. */
     public CommandEnvelope(Instant time, Actor actor, RequestId request, Command command) {
         this(time, actor, request, command, null);
     }
 
-    /** Creates an envelope in the format used at feature level 3. */
+    /** Creates an envelope with the cluster uptime, the format used at feature level 3. */
     public CommandEnvelope(Instant time, Actor actor, RequestId request, Command command, @Nullable Instant running) {
         this(time, actor, request, command, running, null);
     }

@@ -29,7 +29,7 @@ public record IdempotencyTable(
         TreePMap<Long, RequestKey> order,
         @Nullable Instant uptime) {
 
-    /** A request ID scoped to its actor, so that one actor cannot consume another's IDs. */
+    /** A request ID together with its submitter, so that one caller cannot use up another's request IDs. */
     public record RequestKey(Actor.Kind kind, String actor, RequestId request) implements Comparable<RequestKey> {
         public static RequestKey of(CommandEnvelope envelope) {
             return new RequestKey(envelope.actor().kind(), envelope.actor().id(), envelope.request());

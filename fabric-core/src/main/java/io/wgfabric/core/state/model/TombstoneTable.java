@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
- * The tombstones of recently removed nodes, which record the actor, time and reason of each removal. Holds at most
+ * The records (tombstones) of recently removed nodes, stating who removed each node, when and why. Holds at most
  * {@link Limits#MAX_TOMBSTONES}; those older than {@link Limits#TOMBSTONE_RETENTION} are evicted at the next removal.
  * Immutable.
  *

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AuthFilter {
     /**
-     * Burst size and rate of unauthenticated requests per source address. Credentials are checked first so that other
+     * The maximum burst of unauthenticated requests per source address. Credentials are checked first so that other
      * clients at the same address cannot throttle an authenticated one; this costs a few signature checks during a CA
      * rotation.
      */
@@ -45,14 +45,14 @@ public final class AuthFilter {
 
     public static final int ANONYMOUS_PER_SECOND = 50;
 
-    /** Burst size and rate of requests per node. An agent needs one every five seconds, plus a few for its keys. */
+    /** The maximum burst of requests per node. An agent needs one every five seconds, plus a few for its keys. */
     static final int NODE_BURST = 200;
 
     static final int NODE_PER_SECOND = 20;
 
     /**
-     * Burst size and rate of writes per non-admin operator. The limit allows a script to set up a site, but flushing
-     * other entries out of the audit log takes at least five hours.
+     * The maximum burst of write requests per non-admin operator. The limit allows a script to set up a site, but
+     * flushing other entries out of the audit log takes at least five hours.
      */
     public static final int OPERATOR_WRITE_BURST = 1_000;
 
@@ -60,7 +60,10 @@ public final class AuthFilter {
 
     private static final String BEARER_PREFIX = "Bearer ";
 
-    /** An ID token starts with a Base64-encoded JSON object (RFC 7515 section 7.1); operator credentials never do. */
+    /**
+     * The prefix that distinguishes an OpenID Connect ID token from an operator credential. An ID token starts with a
+     * Base64-encoded JSON object (RFC 7515 section 7.1).
+     */
     private static final String ID_TOKEN_PREFIX = BEARER_PREFIX + "ey";
 
     /** Maximum size of the verified certificate cache. A miss costs one signature check. */
@@ -157,7 +160,11 @@ public final class AuthFilter {
         return remote.length() <= Actor.MAX_LENGTH ? remote : remote.substring(0, Actor.MAX_LENGTH);
     }
 
-    /** @throws ProblemException if the caller's address has sent too many unauthenticated requests */
+    /**
+     * Enforces the rate limit on unauthenticated requests.
+     *
+     * @throws ProblemException if the caller's address has sent too many unauthenticated requests
+     */
     public void rateLimitAnonymous(Caller caller) {
         if (!isAuthenticated(caller) && !anonymousLimiter.tryAcquire(caller.remoteAddress())) {
             rejections.record("any", Reason.TOO_MANY_REQUESTS, caller.remoteAddress());
@@ -269,7 +276,11 @@ public final class AuthFilter {
         rejections.record(route, Reason.NOT_ALLOWED, caller.remoteAddress());
     }
 
-    /** @throws ProblemException if a non-admin operator exceeds the write rate limit */
+    /**
+     * Enforces the rate limit on write requests.
+     *
+     * @throws ProblemException if a non-admin operator exceeds the write rate limit
+     */
     public void rateLimitWrite(Caller caller) {
         if (caller instanceof Caller.ApiUser user
                 && user.access() != Operator.AccessLevel.ADMIN
@@ -281,7 +292,11 @@ public final class AuthFilter {
         }
     }
 
-    /** @throws ProblemException if the request may be a cross-site request forgery */
+    /**
+     * Checks that a browser request comes from this manager's web UI.
+     *
+     * @throws ProblemException if the request may be a cross-site request forgery
+     */
     public void requireSameOrigin(RestExchange exchange, Caller caller, String route) {
         try {
             CsrfGuard.requireSameOrigin(exchange);

@@ -12,14 +12,21 @@ import org.jspecify.annotations.Nullable;
  * also {@code SameSite=Strict}.
  */
 public final class CsrfGuard {
-    /** Custom header that the web UI sends and a form or image cannot. Required for all writes from a browser. */
+    /**
+     * The custom HTTP header that marks a request from the web UI; a cross-site form or image cannot send it. Required
+     * for all writes from a browser.
+     */
     public static final String HEADER = "Fabric-Page";
 
     private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD");
 
     private CsrfGuard() {}
 
-    /** @throws ProblemException if the request may be a cross-site request forgery */
+    /**
+     * Checks that a browser request comes from this manager's web UI.
+     *
+     * @throws ProblemException if the request may be a cross-site request forgery
+     */
     static void requireSameOrigin(RestExchange exchange) {
         if (!isSameOrigin(
                 SAFE_METHODS.contains(exchange.request().method()),
@@ -41,6 +48,8 @@ public final class CsrfGuard {
     }
 
     /**
+     * Returns whether the browser's headers show that a request comes from this manager's origin.
+     *
      * @param site the {@code Sec-Fetch-Site} header (W3C Fetch Metadata), which scripts cannot set
      * @param ownOrigin this manager's origin as seen by the client
      */

@@ -174,7 +174,10 @@ public final class OidcAuthenticator implements AutoCloseable {
             return true;
         }
 
-        /** Synchronized because the provider may accept each refresh token only once. */
+        /**
+         * Returns the user's current identity, refreshing the OpenID Connect tokens if necessary. Synchronized because
+         * the provider may accept each refresh token only once.
+         */
         @Override
         public synchronized Caller toCaller(String remoteAddress) {
             try {

@@ -14,7 +14,11 @@ import javax.net.ssl.X509ExtendedTrustManager;
 public final class PermissiveClientTrustManager extends X509ExtendedTrustManager {
     private final X509Certificate ca;
 
-    /** @param ca the CA advertised to clients so that they can choose which certificate to present */
+    /**
+     * Creates a trust manager that accepts every client.
+     *
+     * @param ca the CA advertised to clients so that they can choose which certificate to present
+     */
     public PermissiveClientTrustManager(X509Certificate ca) {
         this.ca = ca;
     }

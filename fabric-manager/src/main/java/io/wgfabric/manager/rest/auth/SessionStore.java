@@ -33,7 +33,10 @@ public final class SessionStore {
 
     public static final Duration LINK_LIFETIME = Duration.ofMinutes(5);
 
-    /** Maximum sessions per owner. Exceeding it evicts that owner's oldest, so one owner cannot displace others. */
+    /**
+     * The maximum number of web UI sessions per operator or user. Exceeding it evicts that owner's oldest, so one owner
+     * cannot displace others.
+     */
     public static final int MAX_PER_OWNER = 8;
 
     /** Maximum sessions in total. Exceeding it evicts the oldest. */
@@ -131,7 +134,7 @@ public final class SessionStore {
         return code;
     }
 
-    /** Consumes a link and returns its owner, or empty if the link is used, expired or unknown. */
+    /** Consumes a one-time sign-in link and returns its owner, or empty if it is used, expired or unknown. */
     public synchronized Optional<SessionOwner> redeem(String code) {
         return Optional.ofNullable(links.remove(hash(code)))
                 .filter(link -> clock.instant().isBefore(link.expiresAt()))

@@ -42,7 +42,11 @@ final class JsonSchemaGenerator {
         return components;
     }
 
-    /** @param strict whether unknown fields are rejected, as in requests */
+    /**
+     * Returns the JSON Schema of a Java type.
+     *
+     * @param strict whether unknown fields are rejected, as in requests
+     */
     ObjectNode of(Type type, boolean strict) {
         if (type instanceof ParameterizedType parameterized && parameterized.getRawType() instanceof Class<?> raw) {
             return ofGeneric(raw, parameterized.getActualTypeArguments(), strict);

@@ -27,8 +27,8 @@ public final class OpenApiGenerator {
     public static final String PATH = "/openapi.json";
 
     /**
-     * Extension field that lists the allowed callers as lower-case {@link AccessRequirement} names, which security
-     * schemes cannot express.
+     * The name of the OpenAPI extension field that lists the kinds of caller allowed to use a route. Its values are
+     * lower-case {@link AccessRequirement} names, which security schemes cannot express.
      */
     public static final String ALLOWED_CALLERS_FIELD = "x-fabric-admits";
 
@@ -79,7 +79,7 @@ public final class OpenApiGenerator {
         return document;
     }
 
-    /** Adds the problem schema, with the fixed set of problem types as an enum. */
+    /** Adds the schema of error responses (RFC 9457), listing all problem types as an enum. */
     private void addProblemSchema() {
         schemas.of(Problem.class, false);
         ObjectNode problem = schemas.components().get("Problem");

@@ -16,17 +16,18 @@ import org.jspecify.annotations.Nullable;
 /** A category of caller that a route can allow. A route lists several and accepts a caller that matches any. */
 public enum AccessRequirement {
     ANYONE,
-    /** Any active member. */
+    /** Allows any active cluster member. */
     NODE,
-    /** The active member named in the path. */
+    /** Allows an active node to access only its own resource, as named in the request path. */
     ITSELF,
-    /** A member that awaits approval. If the path names a node, it must be this member. */
+    /** Allows a node that awaits an operator's approval. If the path names a node, it must be this member. */
     PENDING,
-    /** The member named in the path, in any state. */
+    /** Allows the node named in the request path, whatever its status. */
     LEAVING,
     /**
-     * The member named in the path unless it is quarantined, even if its certificate recently expired or is not yet
-     * valid. This lets a node stay pending for longer than a certificate lifetime and still be approved.
+     * Allows the node named in the request path even with an expired certificate, unless it is quarantined. The
+     * certificate must have expired recently, or be not yet valid. This lets a node stay pending for longer than a
+     * certificate lifetime and still be approved.
      */
     RENEWING,
     /** An active manager. */
@@ -40,7 +41,11 @@ public enum AccessRequirement {
     /** Any caller that connects from a loopback address. */
     LOOPBACK;
 
-    /** @param pathNode the node ID or name in the request path, or null */
+    /**
+     * Returns whether the caller meets this requirement.
+     *
+     * @param pathNode the node ID or name in the request path, or null
+     */
     private boolean allows(Caller caller, @Nullable String pathNode) {
         return switch (this) {
             case ANYONE -> true;
@@ -82,7 +87,11 @@ public enum AccessRequirement {
         }
     }
 
-    /** @throws ProblemException if the caller meets none of the requirements */
+    /**
+     * Checks that the caller meets at least one of the requirements.
+     *
+     * @throws ProblemException if the caller meets none of the requirements
+     */
     public static void check(Set<AccessRequirement> allowed, Caller caller, @Nullable String pathNode) {
         if (allowed.stream().noneMatch(requirement -> requirement.allows(caller, pathNode))) {
             throw new ProblemException(rejection(caller));

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of the {@code RouteTable}, used both to serve requests and by the {@code OpenApiGenerator}.
+ * The definition of one REST endpoint, used both to serve requests and to generate the OpenAPI document.
  *
  * @param handler invoked only for allowed callers
  * @param summary a one-line description
@@ -86,7 +86,10 @@ public record ApiRoute(
         return with(new RequestSpec(input.body, queries.toList(), input.usesIdempotencyKey));
     }
 
-    /** Marks a write that needs no {@code Idempotency-Key}: its body has a request ID, or repeating it is harmless. */
+    /**
+     * Declares that this write route needs no {@code Idempotency-Key} header. Its body has a request ID, or repeating
+     * it is harmless.
+     */
     public ApiRoute withoutIdempotencyKey() {
         return with(new RequestSpec(input.body, input.queries, false));
     }
@@ -104,7 +107,11 @@ public record ApiRoute(
         return returnsPage(itemType, 1_000);
     }
 
-    /** @param maxLimit the maximum page size */
+    /**
+     * Declares that the response is a paginated list with a custom size limit.
+     *
+     * @param maxLimit the maximum page size
+     */
     public ApiRoute returnsPage(Class<?> itemType, int maxLimit) {
         return with(new ResponseSpec(200, JSON, null, itemType, output.errorStatuses))
                 .query("limit", int.class, "Maximum number of items to return, from 1 to " + maxLimit + ".")

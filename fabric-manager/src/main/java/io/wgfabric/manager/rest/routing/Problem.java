@@ -99,7 +99,10 @@ public record Problem(
         return of(status, reason.slug(), detail, StateVersion.NONE);
     }
 
-    /** Returns a problem that holds as of the given state version. Other managers may have a newer state. */
+    /**
+     * Returns an error response that records the version of the cluster state on which it is based. Other managers may
+     * have a newer state.
+     */
     static Problem asOf(StateVersion version, int status, ProblemType type, String detail) {
         return of(status, type.slug(), detail, version);
     }

@@ -3,7 +3,7 @@ package io.wgfabric.manager.rest.routing;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.core.wire.ProblemType;
 
-/** Thrown to reject a request with a {@link Problem} before it becomes a command. */
+/** Thrown to reject a REST request with an error response ({@link Problem}) before it reaches the Raft log. */
 public final class ProblemException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -23,7 +23,11 @@ public final class RestExchange {
     private @Nullable Consumer<RestResponse.StreamOutput> stream;
     private CompletionStage<?> completion = CompletableFuture.completedFuture(null);
 
-    /** @param headers the response headers, which are also sent with an error response */
+    /**
+     * Creates an exchange for a routed request.
+     *
+     * @param headers the response headers, which are also sent with an error response
+     */
     public RestExchange(
             RestRequest request, Map<String, String> pathParams, Caller caller, Map<String, String> headers) {
         this.headers = headers;
@@ -103,7 +107,7 @@ public final class RestExchange {
         stream = source;
     }
 
-    /** Defers the response until the stage, which finishes building it, completes. */
+    /** Defers sending the response until the given asynchronous stage has finished building it. */
     void completeAfter(CompletionStage<?> stage) {
         completion = stage;
     }

@@ -25,10 +25,13 @@ public final class RouteSupport {
 
     private static final int MAX_LIMIT = 1_000;
 
-    /** Header set to {@code true} on every response that a quorum has not confirmed, regardless of the body. */
+    /**
+     * The HTTP header that marks a response as possibly stale because no quorum has confirmed it. It is set to
+     * {@code true}, regardless of the body.
+     */
     private static final String STALE_HEADER = "Fabric-Stale";
 
-    /** A view of the state and whether it may be stale. */
+    /** The cluster state that a read returned, and whether it may be stale. */
     public record ReadResult(FabricView view, boolean stale) {
         public @Nullable Boolean staleFlag() {
             return stale ? Boolean.TRUE : null;
@@ -162,7 +165,10 @@ public final class RouteSupport {
                         failure == null ? new ReadResult(view, false) : new ReadResult(fabric.view(), true));
     }
 
-    /** Reads the state for this caller. Peers get the local state, so they are served even without a leader. */
+    /**
+     * Reads the cluster state, with quorum confirmation unless the caller is a non-manager node. Peers get the local
+     * state, so they are served even without a leader.
+     */
     public CompletionStage<ReadResult> readForCaller(RestExchange exchange) {
         boolean peer = exchange.caller() instanceof Caller.Member member
                 && !member.node().isManager();

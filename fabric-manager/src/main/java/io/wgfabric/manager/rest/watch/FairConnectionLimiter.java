@@ -9,8 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded set of connections with fair eviction by owner. When the set is full, the owner with the most connections
- * loses its oldest, so no owner can starve the others. Thread-safe.
+ * Limits the number of open connections, evicting from the client that has the most. When the set is full, the owner
+ * with the most connections loses its oldest, so no owner can starve the others. Thread-safe.
  */
 public final class FairConnectionLimiter<T> {
     private final int limit;

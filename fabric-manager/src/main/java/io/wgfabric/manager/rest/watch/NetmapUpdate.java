@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The latest netmap, encoded as watch stream messages that all streams share. Thread-safe. */
+/** The latest netmap, encoded once as messages that the update streams of all nodes share. Thread-safe. */
 public final class NetmapUpdate {
     /**
-     * Identifies the netmap that a watching node has.
+     * Identifies the netmap version that a node on an update stream already has.
      *
      * @param version the latest state version ever sent to the node
      * @param signer the thumbprint of the key that signed the netmap of that version, or null if the node needs a full
@@ -28,7 +28,7 @@ public final class NetmapUpdate {
     }
 
     /**
-     * One or more consecutive JSON lines of a watch stream.
+     * One or more consecutive JSON lines of a netmap update stream.
      *
      * @param bytes the lines, including terminators; must not be modified
      * @param position the stream's position after they have been sent
@@ -40,13 +40,13 @@ public final class NetmapUpdate {
     @SuppressWarnings("ArrayRecordComponent")
     private record JoinedDeltas(Revision previous, byte[] bytes) {}
 
-    /** A watch message with a base netmap and its subsequent deltas. */
+    /** A stream message that contains a full netmap and the deltas that follow it. */
     private record FullNetmapMessage(String netmap, List<String> deltas) {}
 
     private final PublishedNetmap published;
     private volatile @Nullable EncodedUpdate full;
 
-    /** Caches the most recently joined deltas, because most streams have missed the same ones. */
+    /** The most recently concatenated netmap deltas, cached because most streams need the same ones. */
     private volatile @Nullable JoinedDeltas joined;
 
     public NetmapUpdate(PublishedNetmap published) {
@@ -57,7 +57,7 @@ public final class NetmapUpdate {
         return published;
     }
 
-    /** Returns whether both updates are for all nodes, or both are for the same spoke. */
+    /** Returns whether two updates have the same recipients: all nodes, or the same single spoke node. */
     boolean hasSameReceiver(NetmapUpdate other) {
         return Objects.equals(receiver(), other.receiver());
     }
@@ -68,7 +68,7 @@ public final class NetmapUpdate {
     }
 
     /**
-     * Returns the deltas from the given position to this netmap if available, otherwise the full netmap. Returns null
+     * Returns the deltas from a node's netmap version to this one if available, otherwise the full netmap. Returns null
      * if the node is up to date or ahead of this manager.
      */
     @Nullable EncodedUpdate encodeAfter(WatchPosition position) {

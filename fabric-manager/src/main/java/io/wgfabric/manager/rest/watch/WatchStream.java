@@ -11,10 +11,11 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of one node's watch stream. Two slots sit between the publisher and the client, one for the latest
- * netmap update and one for any other message; a new value replaces an unsent one. The stream tracks its position and
- * fetches what follows it when the client is ready, so a slow client uses no extra memory and catches up in as few
- * messages as possible. Non-blocking, with at most one write in progress. Thread-safe.
+ * The server side of the long-lived HTTP response that streams netmap updates to one node. Two slots sit between the
+ * publisher and the client, one for the latest netmap update and one for any other message; a new value replaces an
+ * unsent one. The stream tracks its position and fetches what follows it when the client is ready, so a slow client
+ * uses no extra memory and catches up in as few messages as possible. Non-blocking, with at most one write in progress.
+ * Thread-safe.
  */
 public final class WatchStream {
     /** Maximum bytes per write, so that a slow client that is still reading shows progress. */
@@ -34,10 +35,10 @@ public final class WatchStream {
 
     private @Nullable NetmapUpdate pendingUpdate;
 
-    /** Publication time of the oldest change that is not yet being sent, or null if there is none. */
+    /** The time at which the oldest netmap change still waiting to be sent was published, or null if none. */
     private @Nullable Long pendingSinceNanos;
 
-    /** Publication time of the oldest change that is being sent, or null if there is none. */
+    /** The time at which the oldest netmap change now being sent was published, or null if none. */
     private @Nullable Long sendingSinceNanos;
 
     private volatile NetmapUpdate.WatchPosition position;
@@ -95,12 +96,12 @@ public final class WatchStream {
         return now.isAfter(expires);
     }
 
-    /** Returns whether the client certificate was issued by a CA older than the given generation. */
+    /** Returns whether the client certificate was issued by a CA older than the given CA version. */
     public boolean isFromRetiredCa(int oldestGeneration) {
         return caGeneration < oldestGeneration;
     }
 
-    /** Returns the position of the stream, including data that is still being sent. */
+    /** Returns the netmap version that the node will have once the data being sent has arrived. */
     public NetmapUpdate.WatchPosition position() {
         return position;
     }
@@ -266,7 +267,10 @@ public final class WatchStream {
         }
     }
 
-    /** Discards the initial line once the next write is chosen. The caller must hold the lock. */
+    /**
+     * Discards the stream's opening message, which is not needed once the next write has been chosen. The caller must
+     * hold the lock.
+     */
     private void clearInitialLine() {
         started |= current != null;
         initialLine = null;

@@ -8,9 +8,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes an idle node's watch stream so that the node can skip redundant heartbeats. The node's HTTP library
- * acknowledges probes, not its agent. Probing therefore stops unless heartbeats keep requesting it, so a node whose
- * agent hangs goes offline. Times are monotonic nanoseconds. Thread-safe.
+ * Sends liveness probes on an idle node's netmap stream, so that the node can send fewer heartbeats. The node's HTTP
+ * library acknowledges probes, not its agent. Probing therefore stops unless heartbeats keep requesting it, so a node
+ * whose agent hangs goes offline. Times are monotonic nanoseconds. Thread-safe.
  */
 public final class WatchStreamProber {
     /** How long probing continues after a heartbeat. Allows for one lost heartbeat. */
@@ -33,7 +33,11 @@ public final class WatchStreamProber {
     /** Send time of the last acknowledged probe, or null before the first. */
     private @Nullable Long lastAckedSentAt;
 
-    /** @param sendProbe sends a probe; see {@link io.wgfabric.manager.http.RestResponse.StreamOutput#probe} */
+    /**
+     * Creates a prober for one stream.
+     *
+     * @param sendProbe sends a probe; see {@link io.wgfabric.manager.http.RestResponse.StreamOutput#probe}
+     */
     WatchStreamProber(Supplier<BooleanSupplier> sendProbe) {
         this.sendProbe = sendProbe;
     }

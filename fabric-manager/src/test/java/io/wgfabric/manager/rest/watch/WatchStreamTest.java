@@ -32,7 +32,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests a single watch stream against a client whose reads the test controls. Everything runs on the test thread. */
+/**
+ * Tests one netmap update stream, using a fake client that reads only when the test allows it. Everything runs on the
+ * test thread.
+ */
 class WatchStreamTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
     private static final NetmapSigner SIGNER = signer();
