@@ -671,7 +671,7 @@
                   <include>io.wgfabric.api</include>
                   <include>io.wgfabric.test</include>
                   <include>io.wgfabric.manager.EmbeddedManager*</include>
-                  <include>io.wgfabric.manager.ServerTls*</include>
+                  <include>io.wgfabric.manager.ManagerTlsConfig*</include>
                   <include>io.wgfabric.manager.http</include>
                   <include>io.wgfabric.manager.client</include>
                   <!-- The records in the signatures of FabricClient. -->

@@ -21,7 +21,7 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
 /**
- * An example edge box shop that embeds a manager in Spring Boot. It has the same routes as {@link JdkShopApplication}.
+ * An example edge box shop that embeds a manager in Spring Boot. It has the same routes as {@link HttpsServerShopApplication}.
  * Spring discovers the library's Jackson module automatically.
  */
 @SpringBootConfiguration(proxyBeanMethods = false)

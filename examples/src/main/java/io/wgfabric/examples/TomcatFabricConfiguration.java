@@ -1,7 +1,7 @@
 package io.wgfabric.examples;
 
 import io.wgfabric.manager.EmbeddedManager;
-import io.wgfabric.manager.ServerTls;
+import io.wgfabric.manager.ManagerTlsConfig;
 import io.wgfabric.manager.http.FabricServlet;
 import org.apache.catalina.connector.Connector;
 import org.apache.tomcat.util.net.SSLHostConfig;
@@ -30,7 +30,7 @@ class TomcatFabricConfiguration {
         };
     }
 
-    private static void configureTls(Connector connector, ServerTls tls) {
+    private static void configureTls(Connector connector, ManagerTlsConfig tls) {
         SSLHostConfig host = new SSLHostConfig();
         host.setProtocols("TLSv1.3");
         host.setCertificateVerification("optional");

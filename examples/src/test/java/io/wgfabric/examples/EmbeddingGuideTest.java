@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.simulation.cluster.JvmCommands;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,8 +67,8 @@ class EmbeddingGuideTest {
     /** Runs a program in a new JVM and returns its standard output. */
     private static String run(String classPath, String mainClass) {
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-        Shell.Result result = Shell.run(
-                PROGRAM_TIMEOUT, Map.of(), Shell.args(java, JvmCommands.FAST_STARTUP, "-cp", classPath, mainClass));
+        ExternalCommands.Result result = ExternalCommands.run(
+                PROGRAM_TIMEOUT, Map.of(), ExternalCommands.args(java, JvmCommands.FAST_STARTUP, "-cp", classPath, mainClass));
         assertTrue(result.ok(), result.err());
         return result.out();
     }

@@ -39,7 +39,7 @@ class ShopApplicationTest {
 
     @Test
     void orderSurvivesCrashOfReceivingProcess(@TempDir Path directory) throws IOException {
-        try (FabricCluster shop = start(JdkShopApplication.class, 3)) {
+        try (FabricCluster shop = start(HttpsServerShopApplication.class, 3)) {
             String token = ShopTestDriver.sell(shop.node("m1"), "acme", "4711", 1);
             shop.node("m1").kill();
             assertEquals(token, ShopTestDriver.sell(shop.node("m2"), "acme", "4711", 1));

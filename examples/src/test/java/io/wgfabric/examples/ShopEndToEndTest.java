@@ -28,7 +28,7 @@ class ShopEndToEndTest {
     private static final int BOXES = Integer.getInteger("boxes", 10);
 
     @ParameterizedTest
-    @ValueSource(classes = {JdkShopApplication.class, SpringShopApplication.class})
+    @ValueSource(classes = {HttpsServerShopApplication.class, SpringShopApplication.class})
     void boxesJoinRotateKeysAndSurviveShopOutage(Class<?> application) {
         try (FabricCluster shop =
                 ShopTestDriver.start(FabricCluster.of(3, 0).withRoutedNetwork(), application, self -> List.of())) {

@@ -6,7 +6,7 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -34,7 +34,7 @@ final class ShopTestDriver {
             FabricCluster.Builder plan, Class<?> application, Function<Address, List<String>> extraEnvironment) {
         return plan.withEmbeddedApp(
                         "Shop is ready.",
-                        (self, members) -> Shell.args(
+                        (self, members) -> ExternalCommands.args(
                                 "env",
                                 "SHOP_MEMBERS="
                                         + members.stream()
@@ -44,11 +44,11 @@ final class ShopTestDriver {
                                 "SHOP_KEY=" + STAFF_KEY,
                                 extraEnvironment.apply(self.address()),
                                 JvmCommands.forMainClass(
-                                        Shell.args(JvmCommands.FAST_STARTUP, NO_DNS_OPTION), application)))
+                                        ExternalCommands.args(JvmCommands.FAST_STARTUP, NO_DNS_OPTION), application)))
                 .start();
     }
 
-    static Shell.Result request(FabricNode member, String key, String method, String path) {
+    static ExternalCommands.Result request(FabricNode member, String key, String method, String path) {
         return member.machine()
                 .run(
                         "curl",
@@ -68,8 +68,8 @@ final class ShopTestDriver {
         return Await.value(
                 member + " accepts the order",
                 () -> Optional.of(request(member, STAFF_KEY, "POST", customer + "/orders/" + order + "/" + boxes))
-                        .filter(Shell.Result::ok)
-                        .map(Shell.Result::out));
+                        .filter(ExternalCommands.Result::ok)
+                        .map(ExternalCommands.Result::out));
     }
 
     static JsonNode boxes(FabricNode member, String customer) {

@@ -5,7 +5,7 @@ import io.wgfabric.agent.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.agent.paths.EndpointCandidate;
 import io.wgfabric.agent.paths.PathSelector;
-import io.wgfabric.agent.paths.PathSignaler;
+import io.wgfabric.agent.paths.PathChangeSignaler;
 import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.paths.PingResult;
 import io.wgfabric.agent.wireguard.ActualInterface;
@@ -219,7 +219,7 @@ final class DesiredNetworkFactory {
                 subnets,
                 self.isHub() ? transit : List.of(),
                 self.api() == null ? Set.of() : Set.of(RouteConfigFactory.port(self.api())),
-                Set.of(PathSignaler.PORT, DnsServer.PORT),
+                Set.of(PathChangeSignaler.PORT, DnsServer.PORT),
                 gateways == null ? List.of() : gateways.addresses(),
                 belongsToTenant(self) && !self.isHub() ? hubsAndManagers(netmap) : null);
     }

@@ -27,7 +27,7 @@ import io.wgfabric.core.storage.NodeDirectory;
 import io.wgfabric.core.storage.NodeFile;
 import io.wgfabric.core.wire.DeviceMessages.DeviceKey;
 import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
-import io.wgfabric.core.wire.DeviceReport;
+import io.wgfabric.core.wire.DeviceTunnelReport;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatResponse;
 import java.io.IOException;
@@ -296,7 +296,7 @@ final class DeviceGateway {
      * Returns the device reports for the next heartbeat: new handshakes first, then the least recently reported. Called
      * on the reporter thread.
      */
-    List<DeviceReport> report() {
+    List<DeviceTunnelReport> report() {
         Map<NodeId, ActualPeer> connected = connectedDevices;
         lastReports.entrySet().removeIf(device -> {
             ActualPeer entry = connected.get(device.getKey());
@@ -309,11 +309,11 @@ final class DeviceGateway {
                         .sequence()))
                 .limit(Heartbeat.ForwardingReport.MAX_DEVICES)
                 .toList();
-        List<DeviceReport> reports = new ArrayList<>();
+        List<DeviceTunnelReport> reports = new ArrayList<>();
         for (Map.Entry<NodeId, ActualPeer> device : due) {
             ActualPeer entry = device.getValue();
             lastReports.put(device.getKey(), new LastReport(entry.lastHandshake(), ++sequence));
-            reports.add(new DeviceReport(
+            reports.add(new DeviceTunnelReport(
                     device.getKey(),
                     Objects.requireNonNull(entry.endpoint()),
                     Duration.between(entry.lastHandshake(), clock.instant()).toMillis(),

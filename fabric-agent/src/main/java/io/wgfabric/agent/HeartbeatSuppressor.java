@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Counts a node's heartbeats and suppresses redundant ones while the node is idle. As long as the open watch stream
  * proves liveness, the node sends a heartbeat only when its status changes, and once every
- * {@link PresenceTracker#IDLE_HEARTBEAT_INTERVAL}. Not thread-safe.
+ * {@link NodePresenceTracker#IDLE_HEARTBEAT_INTERVAL}. Not thread-safe.
  */
 final class HeartbeatSuppressor {
     private static final long IDLE_PERIOD =
-            PresenceTracker.IDLE_HEARTBEAT_INTERVAL.dividedBy(PresenceTracker.HEARTBEAT_INTERVAL);
+            NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.dividedBy(NodePresenceTracker.HEARTBEAT_INTERVAL);
 
     /** The number of heartbeats so far, including skipped ones. */
     private int count;

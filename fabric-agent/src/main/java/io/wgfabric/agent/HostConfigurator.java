@@ -4,7 +4,7 @@ import io.wgfabric.agent.backend.WireGuardBackends;
 import io.wgfabric.agent.dns.DnsConfigurator;
 import io.wgfabric.agent.firewall.FirewallExceptions;
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
-import io.wgfabric.agent.firewall.LeakGuard;
+import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.firewall.NftablesFirewall;
 import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.agent.wireguard.RouteConfig;
@@ -32,7 +32,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
     private final HostSettingsStore settings;
     private final Role role;
     private final NftablesFirewall firewall = new NftablesFirewall();
-    private final LeakGuard leakGuard;
+    private final OverlayTrafficLeakGuard leakGuard;
     private final ForwardingConfigurator forwarding;
     private final PacketFilter filter;
     private final DnsConfigurator dns;
@@ -59,7 +59,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
         role = identity.role();
         String interfaceName = identity.interfaceName();
         Set<String> interfaces = interfaceName == null ? Set.of() : WireGuardBackends.allInterfaces(interfaceName);
-        leakGuard = new LeakGuard(firewall, interfaceName);
+        leakGuard = new OverlayTrafficLeakGuard(firewall, interfaceName);
         forwarding = new ForwardingConfigurator(interfaces, settings.forwarding(), firewall);
         dns = new DnsConfigurator(interfaceName);
         filter = new PacketFilter(firewall, String.valueOf(interfaceName), interfaces);

@@ -14,7 +14,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.NodeAdmission;
 import io.wgfabric.core.crypto.Certificates;
@@ -66,7 +66,7 @@ public final class JoinClient {
             int mainPort,
             int sparePort,
             @Nullable String advertise,
-            @Nullable ManagerServices services,
+            @Nullable ManagerEndpoints services,
             List<String> managers) {
         /** Creates options that use only the managers listed in the token. */
         public JoinOptions(
@@ -77,7 +77,7 @@ public final class JoinClient {
                 int mainPort,
                 int sparePort,
                 @Nullable String advertise,
-                @Nullable ManagerServices services) {
+                @Nullable ManagerEndpoints services) {
             this(token, role, name, interfaceName, mainPort, sparePort, advertise, services, List.of());
         }
 

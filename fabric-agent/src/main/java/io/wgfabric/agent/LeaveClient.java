@@ -5,7 +5,7 @@ import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.agent.dns.DnsConfigurator;
 import io.wgfabric.agent.firewall.FirewallExceptions;
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
-import io.wgfabric.agent.firewall.LeakGuard;
+import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.firewall.NftablesFirewall;
 import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.agent.system.NetworkConfigException;
@@ -64,7 +64,7 @@ public final class LeaveClient {
             new FirewallExceptions(interfaces).apply(List.of(), false);
             RouteConfig noRoutes = RouteConfig.empty(ports);
             tunnel.applyRouting(noRoutes);
-            new LeakGuard(firewall, interfaceName).apply(noRoutes);
+            new OverlayTrafficLeakGuard(firewall, interfaceName).apply(noRoutes);
         }
     }
 }

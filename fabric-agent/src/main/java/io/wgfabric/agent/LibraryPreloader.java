@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.wire.JoinRequest;
@@ -43,11 +43,11 @@ public final class LibraryPreloader extends Thread {
                 tls.init(null, new TrustManager[0], null);
                 tls.createSSLEngine();
                 ProxySelector.getDefault();
-                RecordCodec.warmUp(JoinRequest.class);
-                RecordCodec.warmUp(JoinResponse.class);
+                JsonRecordCodec.warmUp(JoinRequest.class);
+                JsonRecordCodec.warmUp(JoinResponse.class);
             }
-            RecordCodec.warmUp(Netmap.class);
-            RecordCodec.warmUp(NetmapDelta.class);
+            JsonRecordCodec.warmUp(Netmap.class);
+            JsonRecordCodec.warmUp(NetmapDelta.class);
             CertificateFactory.getInstance("X.509");
         } catch (GeneralSecurityException e) {
             // Ignored: the code that needs the algorithm reports the error.

@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.agent.client.WatchClient;
+import io.wgfabric.agent.client.NetmapStreamClient;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.core.crypto.CryptoException;
@@ -31,7 +31,7 @@ final class NetmapReceiver implements AutoCloseable {
     private final ControlClient client;
     private final CertificateRenewer renewer;
     private final Runnable onChange;
-    private final WatchClient watch;
+    private final NetmapStreamClient watch;
 
     private volatile @Nullable Netmap netmap;
     private volatile @Nullable String removalReason;
@@ -55,7 +55,7 @@ final class NetmapReceiver implements AutoCloseable {
         this.client = client;
         this.renewer = renewer;
         this.onChange = onChange;
-        watch = new WatchClient(client, new WatchListener());
+        watch = new NetmapStreamClient(client, new WatchListener());
     }
 
     /**
@@ -168,7 +168,7 @@ final class NetmapReceiver implements AutoCloseable {
         onChange.run();
     }
 
-    private final class WatchListener implements WatchClient.Listener {
+    private final class WatchListener implements NetmapStreamClient.Listener {
         @Override
         public String query() {
             return netmapStore.watchQuery(isQuarantined() || awaitingApproval);

@@ -1,7 +1,7 @@
 package io.wgfabric.agent;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.PairReport;
+import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,7 +22,7 @@ final class PeerReportSampler {
      */
     static final int HEARTBEATS_PER_CYCLE = 4;
 
-    private Map<NodeId, PairReport> reported = new HashMap<>();
+    private Map<NodeId, TunnelReport> reported = new HashMap<>();
     private int cursor;
 
     /**
@@ -31,13 +31,13 @@ final class PeerReportSampler {
      * @param all all reports, in a stable order
      * @param afterIdle whether heartbeats were skipped before this one, in which case it covers a full cycle
      */
-    List<PairReport> next(List<PairReport> all, boolean afterIdle) {
+    List<TunnelReport> next(List<TunnelReport> all, boolean afterIdle) {
         int size = all.size();
         int from = size == 0 ? 0 : cursor % size;
-        List<PairReport> rotated = new ArrayList<>(all);
+        List<TunnelReport> rotated = new ArrayList<>(all);
         Collections.rotate(rotated, -from);
         int batchSize = afterIdle ? size : (size + HEARTBEATS_PER_CYCLE - 1) / HEARTBEATS_PER_CYCLE;
-        List<PairReport> selected = new ArrayList<>(rotated.subList(0, batchSize));
+        List<TunnelReport> selected = new ArrayList<>(rotated.subList(0, batchSize));
         rotated.subList(batchSize, size).stream().filter(this::hasChanged).forEach(selected::add);
         if (selected.size() > Heartbeat.MAX_PAIRS) {
             // Too many changes to fit. Fall back to pure round-robin, so that no peer is starved.
@@ -45,7 +45,7 @@ final class PeerReportSampler {
             selected = rotated.subList(0, batchSize);
         }
         cursor = from + batchSize;
-        Map<NodeId, PairReport> updated = new HashMap<>();
+        Map<NodeId, TunnelReport> updated = new HashMap<>();
         all.stream().filter(pair -> !hasChanged(pair)).forEach(pair -> updated.put(pair.other(), pair));
         selected.forEach(pair -> updated.put(pair.other(), pair));
         reported = updated;
@@ -53,8 +53,8 @@ final class PeerReportSampler {
     }
 
     /** Returns whether a peer's path has changed or it has completed a handshake since the last report. */
-    private boolean hasChanged(PairReport report) {
-        PairReport previous = reported.get(report.other());
+    private boolean hasChanged(TunnelReport report) {
+        TunnelReport previous = reported.get(report.other());
         if (previous == null) {
             return true;
         }

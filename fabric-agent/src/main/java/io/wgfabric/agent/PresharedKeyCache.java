@@ -2,7 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
-import io.wgfabric.agent.client.WatchClient;
+import io.wgfabric.agent.client.NetmapStreamClient;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
@@ -11,7 +11,7 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
 import io.wgfabric.core.wire.PresharedKeyResponse;
@@ -51,7 +51,7 @@ final class PresharedKeyCache {
     /**
      * The delay before a failed PSK request is retried. This field and the next are confined to the reporter thread.
      */
-    private Duration retryDelay = WatchClient.MIN_BACKOFF;
+    private Duration retryDelay = NetmapStreamClient.MIN_BACKOFF;
 
     private boolean retryScheduled;
 
@@ -159,12 +159,12 @@ final class PresharedKeyCache {
             LOGGER.log(Level.WARNING, "Failed to process the fetched PSKs: {0}", e.getMessage());
         }
         if (missing().isEmpty()) {
-            retryDelay = WatchClient.MIN_BACKOFF;
+            retryDelay = NetmapStreamClient.MIN_BACKOFF;
         } else if (!retryScheduled) {
             retryScheduled = true;
             // Add jitter, because all nodes in the mesh may be retrying at once.
             long nanos = retryDelay.toNanos() / 2 + ThreadLocalRandom.current().nextLong(retryDelay.toNanos());
-            retryDelay = WatchClient.nextBackoff(retryDelay, WatchClient.MAX_BACKOFF);
+            retryDelay = NetmapStreamClient.nextBackoff(retryDelay, NetmapStreamClient.MAX_BACKOFF);
             ScheduledFuture<?> unused = executor.schedule(this::retry, nanos, TimeUnit.NANOSECONDS);
         }
     }
@@ -180,7 +180,7 @@ final class PresharedKeyCache {
                 "/v1/nodes/" + self + "/preshared-keys",
                 new PresharedKeyRequest(pairs),
                 PresharedKeyResponse.class,
-                PresenceTracker.HEARTBEAT_INTERVAL);
+                NodePresenceTracker.HEARTBEAT_INTERVAL);
         Map<PeerPair, PresharedKey> fetched = new HashMap<>();
         for (PresharedKeyResponse.IssuedKey entry : response.keys()) {
             if (pairs.contains(entry.pair())) {

@@ -5,7 +5,7 @@ import io.wgfabric.agent.ReconcileScope.PeerSubset;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.metrics.PeerStats;
 import io.wgfabric.agent.paths.PathSelector;
-import io.wgfabric.agent.paths.PathSignaler;
+import io.wgfabric.agent.paths.PathChangeSignaler;
 import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.system.AgentClock;
@@ -27,7 +27,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -106,7 +106,7 @@ final class ReconcileLoop {
     private final HandshakePacer handshakes;
     private final PathSelector paths = new PathSelector();
     private final PingProber prober = new PingProber();
-    private final PathSignaler signaler = new PathSignaler();
+    private final PathChangeSignaler signaler = new PathChangeSignaler();
     private final RoamingDetector roaming = new RoamingDetector();
 
     private String lastRoutingError = "";
@@ -180,7 +180,7 @@ final class ReconcileLoop {
         Duration delay = reconcile();
         Member self = receiver.self();
         boolean isGateway = self != null && self.isGateway();
-        scheduler.await(isGateway ? ReconcileScheduler.min(delay, PresenceTracker.FAILOVER_HEARTBEAT_INTERVAL) : delay);
+        scheduler.await(isGateway ? ReconcileScheduler.min(delay, NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL) : delay);
     }
 
     /** Runs one pass and returns the delay before the next one. A failure is logged and retried. */

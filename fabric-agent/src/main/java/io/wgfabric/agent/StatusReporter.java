@@ -7,11 +7,11 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.PairReport;
-import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
 import io.wgfabric.core.wire.Heartbeat;
@@ -138,7 +138,7 @@ final class StatusReporter {
     }
 
     void start() {
-        long period = PresenceTracker.HEARTBEAT_INTERVAL.toMillis();
+        long period = NodePresenceTracker.HEARTBEAT_INTERVAL.toMillis();
         ScheduledFuture<?> unused =
                 executor.scheduleWithFixedDelay(() -> runHeartbeat(true), 0, period, TimeUnit.MILLISECONDS);
     }
@@ -266,7 +266,7 @@ final class StatusReporter {
             LOGGER.log(Level.WARNING, "Heartbeat failed unexpectedly", e);
         }
         if (duty != null) {
-            scheduleHeartbeat(PresenceTracker.FAILOVER_HEARTBEAT_INTERVAL);
+            scheduleHeartbeat(NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL);
         }
     }
 
@@ -319,13 +319,13 @@ final class StatusReporter {
 
     private Heartbeat buildHeartbeat() {
         ReconcileStatus current = status;
-        List<PairReport> pairs = current.stats().reports();
+        List<TunnelReport> pairs = current.stats().reports();
         return buildHeartbeat(
                 current, current.stats().traffic(), reportPeers ? sampler.next(pairs, suppressor.isIdle()) : null);
     }
 
     private Heartbeat buildHeartbeat(
-            ReconcileStatus current, Heartbeat.@Nullable TrafficStats traffic, @Nullable List<PairReport> pairs) {
+            ReconcileStatus current, Heartbeat.@Nullable TrafficStats traffic, @Nullable List<TunnelReport> pairs) {
         VerifiedNetmap verified = receiver.verified();
         String reason = unfilteredReason;
         return new Heartbeat(
@@ -382,7 +382,7 @@ final class StatusReporter {
             return false;
         }
         HeartbeatResponse response =
-                RecordCodec.readResponse(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
+                JsonRecordCodec.readResponse(body.getBytes(StandardCharsets.UTF_8), HeartbeatResponse.class);
         duty = response.duty();
         gateway.setDialTargets(duty == null ? List.of() : duty.calls());
         endpoints.onObserved(manager, response.seen());

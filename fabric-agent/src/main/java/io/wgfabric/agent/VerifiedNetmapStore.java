@@ -188,7 +188,7 @@ public final class VerifiedNetmapStore {
     /**
      * Verifies a delta, applies it to the current netmap and stores it.
      *
-     * @param line see {@link io.wgfabric.core.netmap.SignedDelta#line}
+     * @param line see {@link io.wgfabric.core.netmap.SignedNetmapDelta#line}
      * @throws CryptoException if it fails verification or does not produce a newer version
      * @throws NetmapGapException if it does not apply to the current netmap, so that a full netmap is needed
      * @throws IOException if it cannot be stored, in which case it is not accepted

@@ -23,8 +23,8 @@ import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
-import io.wgfabric.manager.server.ManagerClients;
-import io.wgfabric.manager.server.NativeCrypto;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.server.NativeCryptoInstaller;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.manager.server.ServerEnvironment;
 import io.wgfabric.manager.storage.ServerSettings;
@@ -111,7 +111,7 @@ final class ServerCommand {
                 throw new IllegalStateException("field was not injected by picocli");
             }
             logOptions.apply();
-            var unused = NativeCrypto.install();
+            var unused = NativeCryptoInstaller.install();
             PrintWriter out = spec.commandLine().getOut();
             PrintWriter err = spec.commandLine().getErr();
             FabricServer server =
@@ -123,7 +123,7 @@ final class ServerCommand {
                 }
                 return 0;
             }
-            ManagerClients.CachingClientProvider access = new ManagerClients.CachingClientProvider(options.dataDir());
+            ManagerApiClientFactory.CachingClientProvider access = new ManagerApiClientFactory.CachingClientProvider(options.dataDir());
             Runnable stopCommandServer =
                     CommandServer.start(options.dataDir(), command -> shareClient(access, command));
             Thread shutdownHook = new Thread(() -> stop(server, stopCommandServer), "fabric-stop");
@@ -149,7 +149,7 @@ final class ServerCommand {
          * Lets a delegated CLI command reuse this process's open connections to the managers. Returns false if the
          * command cannot run here.
          */
-        private static boolean shareClient(ManagerClients.CachingClientProvider access, Object command) {
+        private static boolean shareClient(ManagerApiClientFactory.CachingClientProvider access, Object command) {
             if (!(command instanceof ApiCommand apiCommand)) {
                 return false;
             }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
-import io.wgfabric.api.node.PairReport;
+import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.codec.Json;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ class AccessibilityTest {
         fabric = new WebUiCluster(
                 root,
                 1,
-                (name, self, other, id) -> PairReport.direct(id, other.equals("p3") || name.equals("p3") ? null : 90L));
+                (name, self, other, id) -> TunnelReport.direct(id, other.equals("p3") || name.equals("p3") ? null : 90L));
         for (int number = 1; number <= 4; number++) {
             fabric.nodes.join("p" + number, fabric.createToken(1));
         }

@@ -18,7 +18,7 @@ import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.ApiResponses;
-import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -188,7 +188,7 @@ class CommonTasksBrowserTest {
             Download file = page.waitForDownload(WebUiActions.button(page, "Add operator")::click);
             assertEquals(
                     "alice",
-                    ManagerClients.forOperator(file.path())
+                    ManagerApiClientFactory.forOperator(file.path())
                             .call("GET", "/v1/session", null, ApiResponses.SessionInfo.class)
                             .name());
         });

@@ -13,7 +13,7 @@ import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.SignedJWT;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.cli.FabricCommand;
-import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
 import io.wgfabric.manager.storage.OperatorFile;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -156,7 +156,7 @@ class KeycloakSignInTest {
         OperatorFile admin = OperatorFile.read(fabric.adminFile());
         List<String> second =
                 List.of("127.0.0.1:" + fabric.managers.get(1).settings().port());
-        return ManagerClients.forOperator(new OperatorFile(admin.cluster(), second, admin.authority(), idToken))
+        return ManagerApiClientFactory.forOperator(new OperatorFile(admin.cluster(), second, admin.authority(), idToken))
                 .call(method, path, null, String.class);
     }
 

@@ -10,7 +10,7 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.api.node.PairReport;
+import io.wgfabric.api.node.TunnelReport;
 import java.awt.image.BufferedImage;
 import java.awt.image.DataBuffer;
 import java.awt.image.IndexColorModel;
@@ -104,14 +104,14 @@ class ScreenshotsTest {
      * Returns a fake tunnel status for two nodes in a mesh of two offices behind NATs. Most traffic between the offices
      * is relayed by a manager.
      */
-    private static PairReport pairReport(String name, String other, NodeId otherId, NodeId relay) {
+    private static TunnelReport pairReport(String name, String other, NodeId otherId, NodeId relay) {
         boolean involvesManager = name.startsWith("m") || other.startsWith("m");
         boolean differentSites = name.startsWith("berlin") != other.startsWith("berlin");
         long hash = hash(name.compareTo(other) < 0 ? name + other : other + name);
         if (!involvesManager && differentSites && Math.floorMod(hash, 5) != 0) {
-            return PairReport.relayed(otherId, relay);
+            return TunnelReport.relayed(otherId, relay);
         }
-        return PairReport.direct(otherId, Math.floorMod(hash >>> 8, 125L));
+        return TunnelReport.direct(otherId, Math.floorMod(hash >>> 8, 125L));
     }
 
     private static long hash(String text) {
@@ -129,7 +129,7 @@ class ScreenshotsTest {
                 Files.createDirectory(root.resolve(name)),
                 managers,
                 (self, selfId, other, otherId) -> holder[0] == null
-                        ? PairReport.direct(otherId, 1L)
+                        ? TunnelReport.direct(otherId, 1L)
                         : pairReport(self, other, otherId, relay(holder[0])));
         return holder[0];
     }

@@ -8,8 +8,8 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.node.PairReport;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.manager.server.TestCluster;
@@ -41,7 +41,7 @@ final class SimulatedNodes implements AutoCloseable {
 
     /** Supplies the tunnel status that one node reports about another, or null to report nothing. */
     interface PairReporter {
-        @Nullable PairReport report(String name, NodeId self, String other, NodeId otherId);
+        @Nullable TunnelReport report(String name, NodeId self, String other, NodeId otherId);
     }
 
     /** The identity and client used to send one node's heartbeats. */
@@ -58,7 +58,7 @@ final class SimulatedNodes implements AutoCloseable {
         this.root = root;
         this.pairReporter = pairReporter;
         var unused = timer.scheduleWithFixedDelay(
-                this::sendHeartbeats, 0, PresenceTracker.HEARTBEAT_INTERVAL.toMillis() / 2, TimeUnit.MILLISECONDS);
+                this::sendHeartbeats, 0, NodePresenceTracker.HEARTBEAT_INTERVAL.toMillis() / 2, TimeUnit.MILLISECONDS);
     }
 
     /** Joins a peer and starts sending its heartbeats. */
@@ -111,11 +111,11 @@ final class SimulatedNodes implements AutoCloseable {
     }
 
     private Heartbeat heartbeat(String name, NodeId self, int round) {
-        List<PairReport> reports = new TreeMap<>(senders)
+        List<TunnelReport> reports = new TreeMap<>(senders)
                 .entrySet().stream()
                         .filter(other -> !other.getKey().equals(name))
                         .map(other -> stopped.contains(other.getKey())
-                                ? PairReport.direct(other.getValue().id(), EXPIRED_SESSION_SECONDS)
+                                ? TunnelReport.direct(other.getValue().id(), EXPIRED_SESSION_SECONDS)
                                 : pairReporter.report(
                                         name,
                                         self,
@@ -123,9 +123,9 @@ final class SimulatedNodes implements AutoCloseable {
                                         other.getValue().id()))
                         .filter(report -> report != null)
                         .toList();
-        List<PairReport> rotated = new ArrayList<>(reports);
+        List<TunnelReport> rotated = new ArrayList<>(reports);
         Collections.rotate(rotated, -round * Heartbeat.MAX_PAIRS);
-        List<PairReport> sample = rotated.subList(0, Math.min(reports.size(), Heartbeat.MAX_PAIRS));
+        List<TunnelReport> sample = rotated.subList(0, Math.min(reports.size(), Heartbeat.MAX_PAIRS));
         long newest = reports.stream()
                 .filter(report -> report.handshakeSeconds() != null)
                 .mapToLong(report -> report.handshakeSeconds())

@@ -17,7 +17,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.wire.ApiResponses;
 import io.wgfabric.manager.devices.QrDecoder;
-import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.nio.file.Files;
@@ -202,7 +202,7 @@ class WebUiBrowserTest {
 
     @Test
     void signInLinkWorksOnPhone() throws Exception {
-        String link = ManagerClients.forOperator(fabric.adminFile())
+        String link = ManagerApiClientFactory.forOperator(fabric.adminFile())
                 .call("POST", "/v1/sign-in/links", null, ApiResponses.SignInLink.class)
                 .link();
         Page phone = browser.newPage(HeadlessBrowser.DisplayProfile.PHONE);

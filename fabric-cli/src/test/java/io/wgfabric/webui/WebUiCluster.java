@@ -7,7 +7,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.PairReport;
+import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
@@ -44,7 +44,7 @@ final class WebUiCluster implements AutoCloseable {
     final SimulatedNodes nodes;
 
     WebUiCluster(Path root, int count) throws IOException {
-        this(root, count, (name, self, other, id) -> PairReport.direct(id, 7L));
+        this(root, count, (name, self, other, id) -> TunnelReport.direct(id, 7L));
     }
 
     WebUiCluster(Path root, int count, SimulatedNodes.PairReporter pairReporter) throws IOException {

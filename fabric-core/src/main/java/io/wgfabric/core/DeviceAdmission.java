@@ -18,12 +18,12 @@ import io.wgfabric.api.node.DeviceSpec;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.crypto.JoinTokenCodec;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.RejectionAggregator;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.DeviceHandler;
 import io.wgfabric.core.state.InternalCommand;
@@ -62,7 +62,7 @@ public final class DeviceAdmission {
     private final ReplicatedFabric fabric;
     private final ClusterKeyring keyring;
     private final RejectionAggregator rejections;
-    private final PresenceTracker presence;
+    private final NodePresenceTracker presence;
     private final Function<FabricView, Bytes> sealingKey;
 
     /**
@@ -74,7 +74,7 @@ public final class DeviceAdmission {
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
             RejectionAggregator rejections,
-            PresenceTracker presence,
+            NodePresenceTracker presence,
             Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.keyring = keyring;
@@ -139,12 +139,12 @@ public final class DeviceAdmission {
             @Nullable TokenId token,
             AddDeviceRequest spec,
             PublicKey key) {
-        NodeId id = DerivedIds.node(keyring.cluster(), actor.id(), request);
+        NodeId id = DeterministicIdGenerator.node(keyring.cluster(), actor.id(), request);
         boolean exit = Boolean.TRUE.equals(spec.exit());
         if (view.node(id).isPresent()) {
             return CompletableFuture.completedStage(config(view, id, key, exit));
         }
-        Bytes presharedKey = view.cluster().orElseThrow().presharedKeys().on() ? Bytes.of(Sealer.generateKey()) : null;
+        Bytes presharedKey = view.cluster().orElseThrow().presharedKeys().on() ? Bytes.of(SecretCipher.generateKey()) : null;
         DeviceSpec device = new DeviceSpec(
                 id,
                 spec.name(),
@@ -254,7 +254,7 @@ public final class DeviceAdmission {
     }
 
     private DeviceSpec toDevice(FabricView view, RequestId request, ImportedPeer peer) {
-        NodeId id = DerivedIds.node(keyring.cluster(), peer.publicKey().toString(), request);
+        NodeId id = DeterministicIdGenerator.node(keyring.cluster(), peer.publicKey().toString(), request);
         return new DeviceSpec(
                 id,
                 peer.name(),
@@ -270,7 +270,7 @@ public final class DeviceAdmission {
     private CompletionStage<GatewayList> updateGateways(
             Actor actor, RequestId request, Record spec, Function<FabricView, Command> command) {
         // Sealing is randomized, so a retry is identified by the request body rather than by the command.
-        Bytes hash = Bytes.sha256(request.text().getBytes(StandardCharsets.UTF_8), RecordCodec.write(spec));
+        Bytes hash = Bytes.sha256(request.text().getBytes(StandardCharsets.UTF_8), JsonRecordCodec.write(spec));
         return fabric.submitOnce(actor, new RequestId("gateways:" + hash.hex()), view -> {
                     try {
                         return command.apply(view);
@@ -285,7 +285,7 @@ public final class DeviceAdmission {
     private InternalCommand.SetGateways setGatewaysCommand(FabricView view, SetGatewaysRequest spec) {
         GatewaySettings current = gatewaySettings(view);
         List<Node> nodes = selectGateways(view, spec);
-        Bytes generatedKey = Bytes.of(Sealer.generateKey());
+        Bytes generatedKey = Bytes.of(SecretCipher.generateKey());
         PublicKey retainedKey = current == null || Boolean.TRUE.equals(spec.newKey()) ? null : current.key();
         return new InternalCommand.SetGateways(
                 mergeSettings(
@@ -380,8 +380,8 @@ public final class DeviceAdmission {
                 .orElse(null);
     }
 
-    private Sealer sealer(FabricView view) {
-        return new Sealer(sealingKey.apply(view).toArray());
+    private SecretCipher sealer(FabricView view) {
+        return new SecretCipher(sealingKey.apply(view).toArray());
     }
 
     private static RejectedException invalid(String message) {

@@ -12,7 +12,7 @@ import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.ReplicatedLog;
@@ -61,7 +61,7 @@ public final class EmbeddedFabric implements AutoCloseable {
     }
 
     private static EmbeddedFabric of(ReplicatedFabric fabric, Bytes sealingKey) {
-        Sealer sealer = new Sealer(sealingKey.toArray());
+        SecretCipher sealer = new SecretCipher(sealingKey.toArray());
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
@@ -82,7 +82,7 @@ public final class EmbeddedFabric implements AutoCloseable {
 
     /** Creates an in-memory fabric that uses the given clock, such as a fake clock in a test. */
     public static EmbeddedFabric inMemory(List<Prefix> pools, InstantSource clock) {
-        return open(new InProcessLog(), pools, Bytes.of(Sealer.generateKey()), clock);
+        return open(new InProcessLog(), pools, Bytes.of(SecretCipher.generateKey()), clock);
     }
 
     /**
@@ -142,7 +142,7 @@ public final class EmbeddedFabric implements AutoCloseable {
                             Actor.system("bootstrap"),
                             new RequestId("bootstrap:" + cluster),
                             ClusterKeyring.bootstrap(
-                                    cluster, pools, new Sealer(sealingKey.toArray()), admin, clock.instant()))
+                                    cluster, pools, new SecretCipher(sealingKey.toArray()), admin, clock.instant()))
                     .toCompletableFuture()
                     .join();
             if (outcome instanceof Outcome.Rejected rejected

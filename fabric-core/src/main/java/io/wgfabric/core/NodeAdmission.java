@@ -12,7 +12,7 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
@@ -25,7 +25,7 @@ import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.netmap.SignedNetmap;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.JoinNode;
 import io.wgfabric.core.wire.JoinRequest;
@@ -57,7 +57,7 @@ public final class NodeAdmission {
     /** How often a join checks whether the node that it replaces has gone offline. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-    private static final Duration REPLACEMENT_TIMEOUT = PresenceTracker.OFFLINE_AFTER.plusSeconds(2);
+    private static final Duration REPLACEMENT_TIMEOUT = NodePresenceTracker.OFFLINE_AFTER.plusSeconds(2);
 
     private final ReplicatedFabric fabric;
     private final ClusterKeyring keyring;
@@ -115,7 +115,7 @@ public final class NodeAdmission {
             return rejectInvalid(e, remoteAddress);
         }
         RequestId requestId = deriveRequestId(request.request(), tlsKey);
-        NodeId node = DerivedIds.node(keyring.cluster(), token.id().text(), requestId);
+        NodeId node = DeterministicIdGenerator.node(keyring.cluster(), token.id().text(), requestId);
         JoinNode command = new JoinNode(
                 token.id(),
                 node,
@@ -263,7 +263,7 @@ public final class NodeAdmission {
                         .filter(other -> !other.id().equals(id))
                         .map(Node::services)
                         .filter(Objects::nonNull)
-                        .map(ManagerServices::replication)
+                        .map(ManagerEndpoints::replication)
                         .toList()
                 : List.of();
         return new JoinResponse(

@@ -8,7 +8,7 @@ import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
@@ -52,7 +52,7 @@ public final class TokenIssuer {
      * Issues a join token. The stage fails with {@link io.wgfabric.api.RejectedException} if the request is rejected.
      */
     public CompletionStage<IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
-        TokenId id = DerivedIds.token(keyring.cluster(), actor.id(), request);
+        TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), request);
         CreateToken command;
         try {
             command = toCommand(id, spec);
@@ -75,7 +75,7 @@ public final class TokenIssuer {
                 .filter(Node::isActive)
                 .map(Node::services)
                 .filter(Objects::nonNull)
-                .map(ManagerServices::api)
+                .map(ManagerEndpoints::api)
                 .toList();
         return keyring.tokens()
                 .sign(new JoinToken(

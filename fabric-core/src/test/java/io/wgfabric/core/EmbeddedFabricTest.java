@@ -33,7 +33,7 @@ import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.manager.LeaderController;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.replica.StateView;
 import io.wgfabric.core.state.InternalCommand;
@@ -185,7 +185,7 @@ class EmbeddedFabricTest {
     void controllerAdvancesRotationThroughAllPhases() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
-        PresenceTracker presence = new PresenceTracker(clock);
+        NodePresenceTracker presence = new NodePresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         JoinResponse b = join(request(token(0).text(), "b", "j2"));
@@ -211,7 +211,7 @@ class EmbeddedFabricTest {
     void rotationSkipsSilentNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
-        PresenceTracker presence = new PresenceTracker(clock);
+        NodePresenceTracker presence = new NodePresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         join(request(token(0).text(), "b", "j2"));
@@ -230,7 +230,7 @@ class EmbeddedFabricTest {
     @Test
     void rotationIgnoresTunnelsToSilentNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
-        PresenceTracker presence = new PresenceTracker(() -> now[0]);
+        NodePresenceTracker presence = new NodePresenceTracker(() -> now[0]);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, () -> now[0]);
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         JoinResponse b = join(request(token(0).text(), "b", "j2"));
@@ -266,7 +266,7 @@ class EmbeddedFabricTest {
     @Test
     void rotationWaitsOnlyOnceForStraggler() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
-        PresenceTracker presence = new PresenceTracker(() -> now[0]);
+        NodePresenceTracker presence = new NodePresenceTracker(() -> now[0]);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, () -> now[0]);
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         JoinResponse hostile = join(request(token(0).text(), "b", "j2"));
@@ -290,7 +290,7 @@ class EmbeddedFabricTest {
     }
 
     private static void heartbeatAndTick(
-            PresenceTracker presence,
+            NodePresenceTracker presence,
             LeaderController controller,
             Instant[] now,
             JoinResponse node,
@@ -305,12 +305,12 @@ class EmbeddedFabricTest {
     void abortsRotationOfOfflineNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
-        PresenceTracker presence = new PresenceTracker(clock);
+        NodePresenceTracker presence = new NodePresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
         controller.tick();
-        now[0] = now[0].plus(PresenceTracker.OFFLINE_AFTER);
+        now[0] = now[0].plus(NodePresenceTracker.OFFLINE_AFTER);
         controller.tick();
         assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
     }
@@ -319,7 +319,7 @@ class EmbeddedFabricTest {
     void abortsRotationWhenPhaseTimesOut() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
-        PresenceTracker presence = new PresenceTracker(clock);
+        NodePresenceTracker presence = new NodePresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
@@ -334,7 +334,7 @@ class EmbeddedFabricTest {
     void removesOfflineEphemeralNode() {
         Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
         InstantSource clock = () -> now[0];
-        PresenceTracker presence = new PresenceTracker(clock);
+        NodePresenceTracker presence = new NodePresenceTracker(clock);
         LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         TokenIssuer.IssuedToken token = fabric.tokens()
                 .issue(
@@ -370,7 +370,7 @@ class EmbeddedFabricTest {
     }
 
     private void convergeAndTick(
-            PresenceTracker presence, LeaderController controller, Instant[] now, JoinResponse... nodes) {
+            NodePresenceTracker presence, LeaderController controller, Instant[] now, JoinResponse... nodes) {
         for (JoinResponse node : nodes) {
             presence.recordHeartbeat(
                     node.node().id(), convergedAt(fabric.fabric().view().revision()));

@@ -11,7 +11,7 @@ import io.wgfabric.jgroups.net.TransportConfig;
 import io.wgfabric.jgroups.raft.RaftSettings;
 import io.wgfabric.jgroups.stack.RaftNode;
 import io.wgfabric.jgroups.stack.SnapshotPolicy;
-import io.wgfabric.jgroups.stack.StateMachineReplica;
+import io.wgfabric.jgroups.stack.JGroupsStateMachineAdapter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -71,7 +71,7 @@ public final class JGroupsLog implements ReplicatedLog {
      */
     public void start() {
         StateMachine stateMachine = Objects.requireNonNull(node.raft().stateMachine(), "the state machine is not set");
-        node.start(new StateMachineReplica(stateMachine));
+        node.start(new JGroupsStateMachineAdapter(stateMachine));
     }
 
     /**

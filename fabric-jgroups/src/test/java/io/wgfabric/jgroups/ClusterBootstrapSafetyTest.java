@@ -19,13 +19,13 @@ class ClusterBootstrapSafetyTest {
 
     @Test
     void bootstrapMemberWithLostDiskRejoinsExistingCluster(@TempDir Path directory) throws Exception {
-        try (TestCluster cluster = new TestCluster(directory)) {
+        try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
             cluster.startVoters("a", "b", "c");
             assertEquals("1", cluster.node("b").append("one"));
             cluster.stop("a");
-            TestCluster.TestMember restarted =
+            RaftTestCluster.TestMember restarted =
                     cluster.start("a", builder -> builder.bootstrap().directory(directory.resolve("new disk")));
-            await().atMost(TestCluster.TIMEOUT)
+            await().atMost(RaftTestCluster.TIMEOUT)
                     .until(() -> restarted.log().status().appliedIndex() > 0);
             assertEquals("2", cluster.node("b").append("two"));
             cluster.awaitConvergence();
@@ -37,10 +37,10 @@ class ClusterBootstrapSafetyTest {
     /** Verifies that members that connect before the cluster is bootstrapped still learn its random ID. */
     @Test
     void membersStartedBeforeBootstrapLearnBootstrapId(@TempDir Path directory) throws Exception {
-        try (TestCluster cluster = new TestCluster(directory)) {
+        try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
             cluster.start("b");
             cluster.start("c");
-            TestCluster.TestMember bootstrapMember = cluster.bootstrap("a");
+            RaftTestCluster.TestMember bootstrapMember = cluster.bootstrap("a");
             bootstrapMember.addVoter("b");
             bootstrapMember.addVoter("c");
             assertEquals("1", cluster.node("b").append("one"));
@@ -53,25 +53,25 @@ class ClusterBootstrapSafetyTest {
 
     @Test
     void separatelyBootstrappedClustersWithSameNameStayIsolated(@TempDir Path directory) throws Exception {
-        try (TestCluster cluster = new TestCluster(directory);
-                TestCluster otherCluster = new TestCluster(directory, cluster.name())) {
+        try (RaftTestCluster cluster = new RaftTestCluster(directory);
+                RaftTestCluster otherCluster = new RaftTestCluster(directory, cluster.name())) {
             cluster.startVoters("a", "b");
             assertEquals("1", cluster.node("b").append("one"));
-            TestCluster.TestMember other = otherCluster.bootstrap("z");
+            RaftTestCluster.TestMember other = otherCluster.bootstrap("z");
             assertEquals("1", other.append("other cluster 1"));
             // Let the two clusters discover each other.
             List<InetSocketAddress> otherAddresses = List.copyOf(otherCluster.addresses());
             otherCluster.addresses().addAll(cluster.addresses());
             cluster.addresses().addAll(otherAddresses);
             await().during(Duration.ofSeconds(2))
-                    .atMost(TestCluster.TIMEOUT)
+                    .atMost(RaftTestCluster.TIMEOUT)
                     .until(() -> other.log().status().connected().equals(Set.of("z")) && other.isLeader());
             assertEquals("2", cluster.node("a").append("two"));
             assertEquals("2", other.append("other cluster 2"));
             assertEquals(
                     List.of(),
                     List.of("a", "b").stream()
-                            .filter(id -> TestCluster.hasRole(cluster.node(id), LogStatus.Role.HALTED))
+                            .filter(id -> RaftTestCluster.hasRole(cluster.node(id), LogStatus.Role.HALTED))
                             .toList());
         }
     }

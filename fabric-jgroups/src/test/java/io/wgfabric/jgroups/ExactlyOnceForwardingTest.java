@@ -48,16 +48,16 @@ class ExactlyOnceForwardingTest {
     void retryAfterLeaderCrashReturnsOriginalOutcome(@TempDir Path directory) throws Exception {
         List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
         String name = "once-" + Long.toHexString(System.nanoTime());
-        try (MemberProcess a =
-                        MemberProcess.start(name, "a", addresses.get(0), directory.resolve("a"), true, addresses);
+        try (RaftMemberProcess a =
+                        RaftMemberProcess.start(name, "a", addresses.get(0), directory.resolve("a"), true, addresses);
                 ReplicatedFabric b =
                         ReplicatedFabric.open(log(name, "b", addresses, 1, directory), InstantSource.system());
                 ReplicatedFabric c =
                         ReplicatedFabric.open(log(name, "c", addresses, 2, directory), InstantSource.system())) {
             await().atMost(Duration.ofSeconds(20))
                     .until(() -> "a".equals(b.log().status().leader()));
-            b.log().addVoter("b", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
-            b.log().addVoter("c", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            b.log().addVoter("b", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            b.log().addVoter("c", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
             b.submit(SYSTEM, new RequestId("bootstrap"), bootstrap())
                     .toCompletableFuture()
                     .get(15, TimeUnit.SECONDS);

@@ -35,12 +35,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("integration")
 class JGroupsLogTest {
     private Path directory = Path.of("");
-    private TestCluster cluster = new TestCluster(directory);
+    private RaftTestCluster cluster = new RaftTestCluster(directory);
 
     @BeforeEach
     void setUp(@TempDir Path tempDir) {
         directory = tempDir;
-        cluster = new TestCluster(tempDir);
+        cluster = new RaftTestCluster(tempDir);
     }
 
     @AfterEach
@@ -55,19 +55,19 @@ class JGroupsLogTest {
 
     @Test
     void singleMemberKeepsStateAcrossRestart() throws Exception {
-        TestCluster.TestMember a = cluster.bootstrap("a");
+        RaftTestCluster.TestMember a = cluster.bootstrap("a");
         assertEquals("1", a.append("one"));
         assertEquals("2", a.append("two"));
         cluster.stop("a");
-        TestCluster.TestMember restarted = cluster.start("a");
-        await().atMost(TestCluster.TIMEOUT).until(restarted::isLeader);
+        RaftTestCluster.TestMember restarted = cluster.start("a");
+        await().atMost(RaftTestCluster.TIMEOUT).until(restarted::isLeader);
         assertEquals("3", restarted.append("three"));
         assertEquals(List.of("one", "two", "three"), restarted.replica().commands());
     }
 
     @Test
     void reportsLatenciesToMeter() throws Exception {
-        TestCluster.TestMember a = cluster.bootstrap("a");
+        RaftTestCluster.TestMember a = cluster.bootstrap("a");
         List<String> events = new CopyOnWriteArrayList<>();
         a.log().setMetricsListener(new LogMetricsListener() {
             @Override
@@ -92,7 +92,7 @@ class JGroupsLogTest {
         });
         assertEquals(0, a.log().snapshotBytes());
         a.append("one");
-        await().atMost(TestCluster.TIMEOUT)
+        await().atMost(RaftTestCluster.TIMEOUT)
                 .until(() -> events.equals(List.of("wrote 1 with latency", "committed with latency")));
         a.log().snapshot().toCompletableFuture().get(10, TimeUnit.SECONDS);
         assertEquals("snapshot with latency", events.get(2));
@@ -101,7 +101,7 @@ class JGroupsLogTest {
 
     @Test
     void growsFromOneToThreeVotersUnderLoad() throws Exception {
-        TestCluster.TestMember a = cluster.bootstrap("a");
+        RaftTestCluster.TestMember a = cluster.bootstrap("a");
         AtomicBoolean writing = new AtomicBoolean(true);
         CompletableFuture<List<String>> writer = CompletableFuture.supplyAsync(() -> {
             List<String> acknowledged = new ArrayList<>();
@@ -116,11 +116,11 @@ class JGroupsLogTest {
             }
             return acknowledged;
         });
-        TestCluster.TestMember b = cluster.start("b");
-        await().atMost(TestCluster.TIMEOUT).until(() -> b.replica().size() > 0);
-        assertTrue(TestCluster.hasRole(b, LogStatus.Role.LEARNER));
+        RaftTestCluster.TestMember b = cluster.start("b");
+        await().atMost(RaftTestCluster.TIMEOUT).until(() -> b.replica().size() > 0);
+        assertTrue(RaftTestCluster.hasRole(b, LogStatus.Role.LEARNER));
         a.addVoter("b");
-        TestCluster.TestMember c = cluster.start("c");
+        RaftTestCluster.TestMember c = cluster.start("c");
         b.addVoter("c");
         writing.set(false);
         List<String> acknowledged = writer.get(20, TimeUnit.SECONDS);
@@ -132,12 +132,12 @@ class JGroupsLogTest {
 
     @Test
     void closingLeaderTransfersLeadership() throws Exception {
-        TestCluster.TestMember a = cluster.startVoters("a", "b", "c");
+        RaftTestCluster.TestMember a = cluster.startVoters("a", "b", "c");
         a.append("one");
         cluster.stop("a");
-        TestCluster.TestMember b = cluster.node("b");
+        RaftTestCluster.TestMember b = cluster.node("b");
         assertEquals("2", b.append("two"));
-        TestCluster.TestMember restarted = cluster.start("a");
+        RaftTestCluster.TestMember restarted = cluster.start("a");
         restarted.barrier();
         assertEquals(List.of("one", "two"), restarted.replica().commands());
         assertEquals(Set.of("a", "b", "c"), restarted.log().status().voters());
@@ -147,11 +147,11 @@ class JGroupsLogTest {
     void fullClusterRestartPreservesState() throws Exception {
         cluster.startVoters("a", "b", "c").append("one");
         List.of("a", "b", "c").forEach(cluster::stop);
-        TestCluster.TestMember b = cluster.start("b");
+        RaftTestCluster.TestMember b = cluster.start("b");
         LogException noQuorum = failure(
                 b.log().append("alone".getBytes(UTF_8), Duration.ofSeconds(1)).toCompletableFuture());
         assertSame(LogException.Outcome.NOT_APPLIED, noQuorum.outcome(), noQuorum.toString());
-        TestCluster.TestMember c = cluster.start("c");
+        RaftTestCluster.TestMember c = cluster.start("c");
         assertEquals("2", c.append("two"));
         b.barrier();
         assertEquals(List.of("one", "two"), b.replica().commands());
@@ -159,23 +159,23 @@ class JGroupsLogTest {
 
     @Test
     void newMemberReceivesSnapshotWhenLogIsCompacted() throws Exception {
-        TestCluster.TestMember a =
+        RaftTestCluster.TestMember a =
                 cluster.start("a", builder -> builder.bootstrap().snapshotEvery(100, 1 << 20, 10));
-        await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
+        await().atMost(RaftTestCluster.TIMEOUT).until(a::isLeader);
         String large = "x".repeat(20_000);
         for (int i = 0; i < 130; i++) {
             a.append(i + large);
         }
         a.log().snapshot().toCompletableFuture().get(10, TimeUnit.SECONDS);
         a.append("after");
-        TestCluster.TestMember b = cluster.start("b");
+        RaftTestCluster.TestMember b = cluster.start("b");
         a.addVoter("b");
         cluster.awaitConvergence();
         assertEquals(1, b.replica().restoreCount());
         assertEquals(131, b.replica().size());
         cluster.stop("b");
         a.log().append("while b is down".getBytes(UTF_8), Duration.ofMillis(100));
-        TestCluster.TestMember restarted = cluster.start("b");
+        RaftTestCluster.TestMember restarted = cluster.start("b");
         restarted.barrier();
         assertTrue(restarted.replica().size() >= 131, "the snapshot must survive a restart");
         assertEquals(Set.of("a", "b"), restarted.log().status().voters());
@@ -183,25 +183,25 @@ class JGroupsLogTest {
 
     @Test
     void takesSnapshotsAutomatically() throws Exception {
-        TestCluster.TestMember a =
+        RaftTestCluster.TestMember a =
                 cluster.start("a", builder -> builder.bootstrap().snapshotEvery(200, 1 << 20, 10));
-        await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
+        await().atMost(RaftTestCluster.TIMEOUT).until(a::isLeader);
         List<CompletableFuture<byte[]>> futures = new ArrayList<>();
         for (int i = 0; i < 2000; i++) {
             futures.add(a.log()
-                    .append(("c" + i).getBytes(UTF_8), TestCluster.TIMEOUT)
+                    .append(("c" + i).getBytes(UTF_8), RaftTestCluster.TIMEOUT)
                     .toCompletableFuture());
         }
         CompletableFuture.allOf(futures.toArray(new CompletableFuture<?>[0])).get(20, TimeUnit.SECONDS);
-        await().atMost(TestCluster.TIMEOUT).until(() -> {
+        await().atMost(RaftTestCluster.TIMEOUT).until(() -> {
             try (var files = Files.list(directory.resolve("a"))) {
                 return files.anyMatch(file -> file.toString().endsWith(".snapshot"));
             }
         });
         cluster.stop("a");
-        TestCluster.TestMember restarted = cluster.start("a");
+        RaftTestCluster.TestMember restarted = cluster.start("a");
         assertEquals(1, restarted.replica().restoreCount());
-        await().atMost(TestCluster.TIMEOUT).until(restarted::isLeader);
+        await().atMost(RaftTestCluster.TIMEOUT).until(restarted::isLeader);
         assertEquals("2001", restarted.append("last"));
         assertEquals(
                 IntStream.range(0, 2000).mapToObj(i -> "c" + i).toList(),
@@ -211,7 +211,7 @@ class JGroupsLogTest {
     @Test
     void forwardedAppendIsAppliedLocallyBeforeCompleting() throws Exception {
         cluster.startVoters("a", "b", "c");
-        TestCluster.TestMember b = cluster.node("b");
+        RaftTestCluster.TestMember b = cluster.node("b");
         assertFalse(b.isLeader());
         for (int i = 1; i <= 20; i++) {
             assertEquals(Integer.toString(i), b.append("forwarded " + i));
@@ -221,10 +221,10 @@ class JGroupsLogTest {
 
     @Test
     void barrierOnFollowerSeesAcknowledgedWrites() throws Exception {
-        TestCluster.TestMember a = cluster.startVoters("a", "b", "c");
+        RaftTestCluster.TestMember a = cluster.startVoters("a", "b", "c");
         for (int i = 1; i <= 20; i++) {
             a.append("write " + i);
-            TestCluster.TestMember reader = cluster.node(i % 2 == 0 ? "b" : "c");
+            RaftTestCluster.TestMember reader = cluster.node(i % 2 == 0 ? "b" : "c");
             reader.barrier();
             assertEquals(i, reader.replica().size());
         }
@@ -232,29 +232,29 @@ class JGroupsLogTest {
 
     @Test
     void removesVotersIncludingLeaderButNotLastVoter() throws Exception {
-        TestCluster.TestMember a = cluster.startVoters("a", "b", "c");
-        a.log().removeVoter("a", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
-        await().atMost(TestCluster.TIMEOUT)
+        RaftTestCluster.TestMember a = cluster.startVoters("a", "b", "c");
+        a.log().removeVoter("a", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+        await().atMost(RaftTestCluster.TIMEOUT)
                 .until(() -> cluster.node("b").log().status().voters().equals(Set.of("b", "c")));
         cluster.stop("a");
-        TestCluster.TestMember leader = cluster.leader();
+        RaftTestCluster.TestMember leader = cluster.leader();
         assertTrue(Set.of("b", "c").contains(leader.id()));
         assertEquals("1", leader.append("without a"));
         String other = leader.id().equals("b") ? "c" : "b";
         leader.log()
-                .removeVoter(other, TestCluster.TIMEOUT)
+                .removeVoter(other, RaftTestCluster.TIMEOUT)
                 .toCompletableFuture()
                 .get(15, TimeUnit.SECONDS);
         cluster.stop(other);
         assertEquals("2", leader.append("alone"));
         LogException lastVoterFailure = failure(
-                leader.log().removeVoter(leader.id(), TestCluster.TIMEOUT).toCompletableFuture());
+                leader.log().removeVoter(leader.id(), RaftTestCluster.TIMEOUT).toCompletableFuture());
         assertSame(LogException.Outcome.NOT_APPLIED, lastVoterFailure.outcome());
     }
 
     @Test
     void requestsFailWithoutQuorum() throws Exception {
-        TestCluster.TestMember a = cluster.startVoters("a", "b");
+        RaftTestCluster.TestMember a = cluster.startVoters("a", "b");
         a.append("one");
         cluster.stop("b");
         LogException rejection = failure(
@@ -268,22 +268,22 @@ class JGroupsLogTest {
 
     @Test
     void replicaExceptionHaltsMember() throws Exception {
-        TestCluster.TestMember a = cluster.bootstrap("a");
+        RaftTestCluster.TestMember a = cluster.bootstrap("a");
         a.append("one");
         a.replica().failWith(new IllegalStateException("no such command"));
         LogException applyFailure = failure(
-                a.log().append("two".getBytes(UTF_8), TestCluster.TIMEOUT).toCompletableFuture());
+                a.log().append("two".getBytes(UTF_8), RaftTestCluster.TIMEOUT).toCompletableFuture());
         assertSame(LogException.Outcome.UNKNOWN, applyFailure.outcome());
-        await().atMost(TestCluster.TIMEOUT).until(() -> a.replica().haltCause() != null);
+        await().atMost(RaftTestCluster.TIMEOUT).until(() -> a.replica().haltCause() != null);
         assertSame(LogStatus.Role.HALTED, a.log().status().role());
         LogException laterFailure = failure(
-                a.log().append("three".getBytes(UTF_8), TestCluster.TIMEOUT).toCompletableFuture());
+                a.log().append("three".getBytes(UTF_8), RaftTestCluster.TIMEOUT).toCompletableFuture());
         assertSame(LogException.Outcome.NOT_APPLIED, laterFailure.outcome());
     }
 
     @Test
     void rejectsAppendsBeyondLimits() throws Exception {
-        TestCluster.TestMember a =
+        RaftTestCluster.TestMember a =
                 cluster.start("a", builder -> builder.maxPending(5)); // not bootstrapped, so there is no leader
         AtomicInteger rejected = new AtomicInteger();
         for (int i = 0; i < 8; i++) {
@@ -295,9 +295,9 @@ class JGroupsLogTest {
             });
         }
         assertEquals(3, rejected.get());
-        await().atMost(TestCluster.TIMEOUT).until(() -> rejected.get() == 8);
+        await().atMost(RaftTestCluster.TIMEOUT).until(() -> rejected.get() == 8);
         assertTrue(failure(a.log()
-                        .append(new byte[(1 << 20) + 1], TestCluster.TIMEOUT)
+                        .append(new byte[(1 << 20) + 1], RaftTestCluster.TIMEOUT)
                         .toCompletableFuture())
                 .toString()
                 .contains("at most"));
@@ -305,23 +305,23 @@ class JGroupsLogTest {
 
     @Test
     void broadcastReachesAllMembersExceptSender() throws Exception {
-        TestCluster.TestMember a = cluster.startVoters("a", "b", "c");
+        RaftTestCluster.TestMember a = cluster.startVoters("a", "b", "c");
         List<String> events = new CopyOnWriteArrayList<>();
         for (String id : List.of("a", "b", "c")) {
             cluster.node(id).log().onBroadcast((from, bytes) -> events.add(from + ">" + id + ":" + bytes.length));
         }
         a.log().broadcast(new byte[200_000]);
-        await().atMost(TestCluster.TIMEOUT).until(() -> events.size() == 2);
+        await().atMost(RaftTestCluster.TIMEOUT).until(() -> events.size() == 2);
         assertEquals(Set.of("a>b:200000", "a>c:200000"), Set.copyOf(events));
     }
 
     @Test
     void notifiesStatusListenersAndLocksDataDirectory() throws Exception {
-        TestCluster.TestMember a = cluster.bootstrap("a");
+        RaftTestCluster.TestMember a = cluster.bootstrap("a");
         AtomicInteger changes = new AtomicInteger();
         a.log().onStatusChange(changes::incrementAndGet);
         cluster.start("b");
-        await().atMost(TestCluster.TIMEOUT)
+        await().atMost(RaftTestCluster.TIMEOUT)
                 .until(() -> changes.get() > 0 && a.log().status().connected().equals(Set.of("a", "b")));
         JGroupsLog second = JGroupsLog.builder()
                 .cluster(cluster.name())

@@ -20,9 +20,9 @@ class JGroupsRaftApiTest {
 
     @Test
     void raftProtocolMethodsWorkOnFollower(@TempDir Path directory) throws Exception {
-        try (TestCluster cluster = new TestCluster(directory)) {
-            TestCluster.TestMember a = cluster.bootstrap("a");
-            TestCluster.TestMember b = cluster.start("b");
+        try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
+            RaftTestCluster.TestMember a = cluster.bootstrap("a");
+            RaftTestCluster.TestMember b = cluster.start("b");
             RAFT raft = b.log().raft();
             raft.addServer("b").get(10, TimeUnit.SECONDS);
             assertEquals(List.of("a", "b"), raft.members());
@@ -31,25 +31,25 @@ class JGroupsRaftApiTest {
             assertArrayEquals("1".getBytes(UTF_8), result);
             assertEquals(List.of("command"), b.replica().commands());
             assertEquals("FOLLOWER", raft.role());
-            await().atMost(TestCluster.VIEW_TIMEOUT)
+            await().atMost(RaftTestCluster.VIEW_TIMEOUT)
                     .until(() -> a.log().raft().getAddress().equals(raft.leader()));
             assertTrue(a.log().raft().isLeader());
             assertEquals(a.log().status().term(), raft.currentTerm());
             raft.removeServer("b").get(10, TimeUnit.SECONDS);
-            await().atMost(TestCluster.TIMEOUT).until(() -> TestCluster.hasRole(b, LogStatus.Role.LEARNER));
+            await().atMost(RaftTestCluster.TIMEOUT).until(() -> RaftTestCluster.hasRole(b, LogStatus.Role.LEARNER));
             a.log().raft().snapshot();
         }
     }
 
     @Test
     void memberHaltsWhenVoteCannotBePersisted(@TempDir Path directory) throws Exception {
-        try (TestCluster cluster = new TestCluster(directory)) {
+        try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
             cluster.startVoters("a", "b").append("one");
-            TestCluster.TestMember b = cluster.node("b");
+            RaftTestCluster.TestMember b = cluster.node("b");
             // Make the next vote write fail by putting a directory at the path of the temporary file.
             Files.createDirectories(directory.resolve("b").resolve("vote.tmp").resolve("in-the-way"));
             cluster.stop("a");
-            await().atMost(TestCluster.TIMEOUT).until(() -> b.replica().haltCause() != null);
+            await().atMost(RaftTestCluster.TIMEOUT).until(() -> b.replica().haltCause() != null);
             assertSame(LogStatus.Role.HALTED, b.log().status().role());
         }
     }

@@ -26,20 +26,20 @@ class LeaderFailoverTest {
     void leaderCrashLosesNoAcknowledgedWrites(@TempDir Path directory) throws Exception {
         List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
         String cluster = "killed-" + Long.toHexString(System.nanoTime());
-        try (MemberProcess a =
-                        MemberProcess.start(cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
-                MemberProcess b =
-                        MemberProcess.start(cluster, "b", addresses.get(1), directory.resolve("b"), false, addresses);
+        try (RaftMemberProcess a =
+                        RaftMemberProcess.start(cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
+                RaftMemberProcess b =
+                        RaftMemberProcess.start(cluster, "b", addresses.get(1), directory.resolve("b"), false, addresses);
                 JGroupsLog log = member(cluster, "c", addresses, 2, directory)) {
             RecordingReplica replica = new RecordingReplica();
             log.start(replica);
             List<String> acknowledged = new ArrayList<>();
             await().atMost(Duration.ofSeconds(20))
                     .until(() -> "a".equals(log.status().leader()));
-            log.addVoter("b", TestCluster.TIMEOUT.multipliedBy(2))
+            log.addVoter("b", RaftTestCluster.TIMEOUT.multipliedBy(2))
                     .toCompletableFuture()
                     .get(25, TimeUnit.SECONDS);
-            log.addVoter("c", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            log.addVoter("c", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
             for (int i = 0; i < 50; i++) {
                 append(log, "before " + i, acknowledged);
             }
@@ -50,7 +50,7 @@ class LeaderFailoverTest {
                         System.nanoTime() - killedAt < FAILOVER_TIMEOUT.toNanos(),
                         "no new leader was elected after the leader was killed");
             }
-            log.barrier(TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            log.barrier(RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
             assertEquals(acknowledged, replica.commands());
             b.kill();
             // One member out of three is not a quorum and must not acknowledge writes.
@@ -63,8 +63,8 @@ class LeaderFailoverTest {
     void pausedLeaderIsReplacedAndRejoinsWithoutDisruption(@TempDir Path directory) throws Exception {
         List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
         String cluster = "paused-" + Long.toHexString(System.nanoTime());
-        try (MemberProcess a =
-                        MemberProcess.start(cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
+        try (RaftMemberProcess a =
+                        RaftMemberProcess.start(cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
                 JGroupsLog b = member(cluster, "b", addresses, 1, directory);
                 JGroupsLog c = member(cluster, "c", addresses, 2, directory)) {
             RecordingReplica replica = new RecordingReplica();
@@ -72,8 +72,8 @@ class LeaderFailoverTest {
             c.start(new RecordingReplica());
             await().atMost(Duration.ofSeconds(20))
                     .until(() -> "a".equals(b.status().leader()));
-            b.addVoter("b", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
-            b.addVoter("c", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            b.addVoter("b", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            b.addVoter("c", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
             List<String> acknowledged = new ArrayList<>();
             append(b, "before", acknowledged);
             a.pause();
@@ -84,7 +84,7 @@ class LeaderFailoverTest {
             a.resume();
             long term = b.status().term();
             append(c, "after", acknowledged);
-            b.removeVoter("c", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            b.removeVoter("c", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
             append(b, "after a rejoined", acknowledged);
             assertEquals(acknowledged, replica.commands());
             assertTrue(b.status().term() <= term + 2, "the resumed member must not trigger repeated elections");

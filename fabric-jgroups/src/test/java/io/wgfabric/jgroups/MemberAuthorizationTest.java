@@ -32,13 +32,13 @@ class MemberAuthorizationTest {
         SSLContext contextA = ca.contextFor("a");
         SSLContext contextB = ca.contextFor("b");
         SSLContext contextC = ca.contextFor("c");
-        try (TestCluster cluster = new TestCluster(directory)) {
-            TestCluster.TestMember a =
+        try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
+            RaftTestCluster.TestMember a =
                     cluster.start("a", builder -> builder.bootstrap().tls(contextA));
-            await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
-            TestCluster.TestMember impostor = cluster.start("b", builder -> builder.tls(contextC));
+            await().atMost(RaftTestCluster.TIMEOUT).until(a::isLeader);
+            RaftTestCluster.TestMember impostor = cluster.start("b", builder -> builder.tls(contextC));
             await().during(Duration.ofSeconds(2))
-                    .atMost(TestCluster.TIMEOUT)
+                    .atMost(RaftTestCluster.TIMEOUT)
                     .until(() -> a.log().status().connected().equals(Set.of("a")));
             assertEquals(0, impostor.log().status().term(), "the impostor must not receive any Raft messages");
             cluster.stop("b");
@@ -54,10 +54,10 @@ class MemberAuthorizationTest {
      */
     @Test
     void rejectsDisallowedSourceAddressImmediately(@TempDir Path directory) throws Exception {
-        try (TestCluster cluster = new TestCluster(directory)) {
-            TestCluster.TestMember a =
+        try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
+            RaftTestCluster.TestMember a =
                     cluster.start("a", builder -> builder.bootstrap().allowedSources(address -> false));
-            await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
+            await().atMost(RaftTestCluster.TIMEOUT).until(a::isLeader);
             try (Socket socket = new Socket()) {
                 socket.connect(cluster.addresses().get(0));
                 socket.setSoTimeout(2_500); // below the 3 s handshake timeout
@@ -75,19 +75,19 @@ class MemberAuthorizationTest {
     void deniedMemberCannotProposeAndIsDisconnectedAfterRemoval(@TempDir Path directory) throws Exception {
         TestCertificateAuthority ca = new TestCertificateAuthority("ours");
         Set<String> removed = ConcurrentHashMap.newKeySet();
-        try (TestCluster cluster = new TestCluster(directory)) {
+        try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
             for (String id : List.of("a", "b", "c")) {
                 SSLContext context = ca.contextFor(id);
                 cluster.start(id, builder -> {
                     builder.tls(context).allowedMembers(member -> !removed.contains(member));
                     return id.equals("a") ? builder.bootstrap() : builder;
                 });
-                TestCluster.TestMember first = cluster.node("a");
-                await().atMost(TestCluster.TIMEOUT).until(first::isLeader);
+                RaftTestCluster.TestMember first = cluster.node("a");
+                await().atMost(RaftTestCluster.TIMEOUT).until(first::isLeader);
                 first.addVoter(id);
             }
-            TestCluster.TestMember a = cluster.node("a");
-            TestCluster.TestMember c = cluster.node("c");
+            RaftTestCluster.TestMember a = cluster.node("a");
+            RaftTestCluster.TestMember c = cluster.node("c");
             assertEquals("1", c.append("while allowed"));
             removed.add("c");
             ExecutionException thrown = assertThrows(
@@ -99,7 +99,7 @@ class MemberAuthorizationTest {
             LogException failure = assertInstanceOf(LogException.class, thrown.getCause());
             assertSame(LogException.Outcome.UNKNOWN, failure.outcome());
             assertEquals("2", a.append("while still a voter"));
-            a.log().removeVoter("c", TestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            a.log().removeVoter("c", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
             long startNanos = System.nanoTime();
             await().atMost(Duration.ofSeconds(5))
                     .until(() -> !a.log().status().connected().contains("c"));
@@ -107,7 +107,7 @@ class MemberAuthorizationTest {
                     + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) + " ms");
             assertEquals("3", a.append("after removal"));
             await().during(Duration.ofSeconds(2))
-                    .atMost(TestCluster.TIMEOUT)
+                    .atMost(RaftTestCluster.TIMEOUT)
                     .until(() -> !a.log().status().connected().contains("c")
                             && !cluster.node("b").log().status().connected().contains("c"));
             assertEquals(

@@ -29,17 +29,17 @@ class MutualTlsTest {
         SSLContext contextA = ca.contextFor("a");
         SSLContext contextB = ca.contextFor("b");
         SSLContext untrusted = new TestCertificateAuthority("theirs").contextFor("d");
-        try (TestCluster cluster = new TestCluster(directory)) {
-            TestCluster.TestMember a =
+        try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
+            RaftTestCluster.TestMember a =
                     cluster.start("a", builder -> builder.bootstrap().tls(contextA));
-            await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
+            await().atMost(RaftTestCluster.TIMEOUT).until(a::isLeader);
             cluster.start("b", builder -> builder.tls(contextB));
             a.addVoter("b");
-            TestCluster.TestMember c = cluster.start("c");
-            TestCluster.TestMember d = cluster.start("d", builder -> builder.tls(untrusted));
+            RaftTestCluster.TestMember c = cluster.start("c");
+            RaftTestCluster.TestMember d = cluster.start("d", builder -> builder.tls(untrusted));
             assertEquals("1", a.append("secret"));
             await().during(Duration.ofSeconds(2))
-                    .atMost(TestCluster.TIMEOUT)
+                    .atMost(RaftTestCluster.TIMEOUT)
                     .until(() -> a.log().status().connected().equals(Set.of("a", "b"))
                             && c.log().status().connected().equals(Set.of("c"))
                             && d.log().status().connected().equals(Set.of("d")));
@@ -59,10 +59,10 @@ class MutualTlsTest {
         SSLContext contextB = ca.contextFor("b");
         SSLContext contextC = ca.contextFor("c");
         InetSocketAddress address = TestPorts.allocate();
-        try (TestCluster cluster = new TestCluster(directory)) {
-            TestCluster.TestMember a =
+        try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
+            RaftTestCluster.TestMember a =
                     cluster.start("a", builder -> builder.bootstrap().tls(contextA));
-            await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
+            await().atMost(RaftTestCluster.TIMEOUT).until(a::isLeader);
             cluster.start("b", builder -> builder.tls(contextB));
             a.addVoter("b");
             cluster.addresses().add(address);
@@ -73,7 +73,7 @@ class MutualTlsTest {
                 silent.setReuseAddress(true);
                 silent.bind(address);
                 await().during(Duration.ofSeconds(3))
-                        .atMost(TestCluster.TIMEOUT)
+                        .atMost(RaftTestCluster.TIMEOUT)
                         .until(() -> !a.append("more").isEmpty());
             }
         }
@@ -89,21 +89,21 @@ class MutualTlsTest {
         SSLContext contextA = ca.contextFor("a");
         SSLContext contextB = ca.contextFor("b");
         List<Socket> silent = new ArrayList<>();
-        try (TestCluster cluster = new TestCluster(directory)) {
-            TestCluster.TestMember a =
+        try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
+            RaftTestCluster.TestMember a =
                     cluster.start("a", builder -> builder.bootstrap().tls(contextA));
-            await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
+            await().atMost(RaftTestCluster.TIMEOUT).until(a::isLeader);
             InetSocketAddress address = cluster.addresses().get(0);
             cluster.start("b", builder -> builder.tls(contextB));
             a.addVoter("b");
             cluster.stop("b");
-            await().atMost(TestCluster.TIMEOUT)
+            await().atMost(RaftTestCluster.TIMEOUT)
                     .until(() -> a.log().status().connected().equals(Set.of("a")));
             for (int i = 0; i < 2 * MAX_PENDING_HANDSHAKES; i++) {
                 silent.add(new Socket(address.getAddress(), address.getPort()));
             }
             cluster.start("b", builder -> builder.tls(contextB));
-            await().atMost(TestCluster.TIMEOUT).until(() -> {
+            await().atMost(RaftTestCluster.TIMEOUT).until(() -> {
                 for (int i = 0; i < MAX_PENDING_HANDSHAKES / 4; i++) {
                     silent.add(new Socket(address.getAddress(), address.getPort()));
                 }
@@ -134,14 +134,14 @@ class MutualTlsTest {
         SSLContext contextA = ca.contextFor("a");
         SSLContext contextB = ca.contextFor("b");
         InetSocketAddress advertised = TestPorts.allocate();
-        try (TestCluster cluster = new TestCluster(directory)) {
-            TestCluster.TestMember a = cluster.start(
+        try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
+            RaftTestCluster.TestMember a = cluster.start(
                     "a",
                     builder -> builder.bootstrap()
                             .bind(new InetSocketAddress(advertised.getPort()))
                             .advertise(advertised)
                             .tls(contextA));
-            await().atMost(TestCluster.TIMEOUT).until(a::isLeader);
+            await().atMost(RaftTestCluster.TIMEOUT).until(a::isLeader);
             cluster.addresses().clear();
             cluster.addresses().add(advertised);
             cluster.start("b", builder -> builder.tls(contextB));

@@ -31,10 +31,10 @@ class QuorumLossTest {
     void isolatedLeaderFailsRequestsPromptlyAndRecovers(@TempDir Path directory) throws Exception {
         List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
         String name = "majority-" + Long.toHexString(System.nanoTime());
-        try (MemberProcess b =
-                        MemberProcess.start(name, "b", addresses.get(1), directory.resolve("b"), false, addresses);
-                MemberProcess c =
-                        MemberProcess.start(name, "c", addresses.get(2), directory.resolve("c"), false, addresses);
+        try (RaftMemberProcess b =
+                        RaftMemberProcess.start(name, "b", addresses.get(1), directory.resolve("b"), false, addresses);
+                RaftMemberProcess c =
+                        RaftMemberProcess.start(name, "c", addresses.get(2), directory.resolve("c"), false, addresses);
                 JGroupsLog a = JGroupsLog.builder()
                         .cluster(name)
                         .self("a")
@@ -46,10 +46,10 @@ class QuorumLossTest {
                         .build()) {
             RecordingReplica replica = new RecordingReplica();
             a.start(replica);
-            a.addVoter("b", TestCluster.TIMEOUT.multipliedBy(2))
+            a.addVoter("b", RaftTestCluster.TIMEOUT.multipliedBy(2))
                     .toCompletableFuture()
                     .get(25, TimeUnit.SECONDS);
-            a.addVoter("c", TestCluster.TIMEOUT.multipliedBy(2))
+            a.addVoter("c", RaftTestCluster.TIMEOUT.multipliedBy(2))
                     .toCompletableFuture()
                     .get(25, TimeUnit.SECONDS);
             append(a, "before").get(10, TimeUnit.SECONDS);
@@ -100,7 +100,7 @@ class QuorumLossTest {
 
     /** Waits until there is no leader, then appends a command. */
     private static CompletableFuture<byte[]> appendOnceLeaderless(JGroupsLog log) {
-        await().atMost(TestCluster.TIMEOUT)
+        await().atMost(RaftTestCluster.TIMEOUT)
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> log.status().leader() == null);
         return append(log, "waiting");

@@ -126,8 +126,8 @@ class RaftHandleTest {
         List<Role> roles = new CopyOnWriteArrayList<>();
         a.handle().addRoleListener(roles::add);
         a.log().start();
-        await().atMost(TestCluster.TIMEOUT).until(a.handle()::isLeader);
-        await().atMost(TestCluster.TIMEOUT).until(() -> roles.contains(Role.Leader));
+        await().atMost(RaftTestCluster.TIMEOUT).until(a.handle()::isLeader);
+        await().atMost(RaftTestCluster.TIMEOUT).until(() -> roles.contains(Role.Leader));
         assertEquals("a", a.handle().raftId());
         for (int i = 1; i <= 20; i++) {
             assertEquals(i, a.increment("hits"));
@@ -145,7 +145,7 @@ class RaftHandleTest {
         assertNull(b.handle().setAsync(nullCommand, 0, nullCommand.length).get(10, TimeUnit.SECONDS));
         byte[] result = b.handle().setAsync("xhitsx".getBytes(UTF_8), 1, 4).get(10, TimeUnit.SECONDS);
         assertArrayEquals(ByteBuffer.allocate(4).putInt(22).array(), result);
-        await().atMost(TestCluster.VIEW_TIMEOUT)
+        await().atMost(RaftTestCluster.VIEW_TIMEOUT)
                 .until(() -> a.log().channel().getAddress().equals(c.handle().leader()));
 
         c.log().close();
@@ -155,7 +155,7 @@ class RaftHandleTest {
         assertEquals(3023, a.increment("hits"));
         a.handle().snapshot();
         TestMember restarted = start(directory, "c");
-        await().atMost(TestCluster.TIMEOUT).until(() -> restarted.counters().value("hits") == 3023);
+        await().atMost(RaftTestCluster.TIMEOUT).until(() -> restarted.counters().value("hits") == 3023);
         assertEquals(3024, restarted.increment("hits"));
         assertEquals(1, restarted.counters().restoreCount(), "the restarted member must restore exactly one snapshot");
         assertEquals(3024, restarted.counters().value("hits"));
@@ -164,9 +164,9 @@ class RaftHandleTest {
     @Test
     void stateMachineExceptionHaltsMember(@TempDir Path directory) {
         TestMember a = start(directory, "a");
-        await().atMost(TestCluster.TIMEOUT).until(a.handle()::isLeader);
+        await().atMost(RaftTestCluster.TIMEOUT).until(a.handle()::isLeader);
         assertThrows(ExecutionException.class, () -> a.increment("!"));
-        await().atMost(TestCluster.TIMEOUT).until(() -> a.log().status().role() == LogStatus.Role.HALTED);
+        await().atMost(RaftTestCluster.TIMEOUT).until(() -> a.log().status().role() == LogStatus.Role.HALTED);
         assertThrows(ExecutionException.class, () -> a.increment("hits"));
         assertEquals(0, a.counters().value("hits"));
     }

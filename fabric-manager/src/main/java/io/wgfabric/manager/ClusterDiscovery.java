@@ -14,11 +14,11 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.ManagerContext;
-import io.wgfabric.manager.rest.routing.Problem;
+import io.wgfabric.manager.rest.RestApiContext;
+import io.wgfabric.manager.rest.routing.ProblemDetails;
 import io.wgfabric.manager.storage.HostPort;
 import java.io.IOException;
 import java.io.InputStream;
@@ -86,11 +86,11 @@ final class ClusterDiscovery {
         }
     }
 
-    private final Sealer sealer;
+    private final SecretCipher sealer;
 
     ClusterDiscovery(String secret) {
         sealer =
-                new Sealer(Bytes.sha256(secret.getBytes(StandardCharsets.UTF_8)).toArray()).derive("discovery");
+                new SecretCipher(Bytes.sha256(secret.getBytes(StandardCharsets.UTF_8)).toArray()).derive("discovery");
     }
 
     /**
@@ -131,7 +131,7 @@ final class ClusterDiscovery {
                 return unseal(request.nonce(), body, DiscoveryResponse.class);
             }
             throw new IOException(member + " rejected the discovery request: "
-                    + Json.mapper().readValue(body, Problem.class).detail());
+                    + Json.mapper().readValue(body, ProblemDetails.class).detail());
         } catch (CryptoException | JacksonException e) {
             throw new IOException(
                     member + " sent an invalid discovery response: check that it mounts the manager handler at "
@@ -165,7 +165,7 @@ final class ClusterDiscovery {
     }
 
     /** Handles a discovery request on a running manager. */
-    CompletionStage<RestResponse> handle(byte[] body, ManagerContext context) {
+    CompletionStage<RestResponse> handle(byte[] body, RestApiContext context) {
         return respond(
                 body, request -> context.fabric().freshView().thenCompose(view -> admit(request, view, context)));
     }
@@ -176,7 +176,7 @@ final class ClusterDiscovery {
         try {
             request = unseal(REQUEST_PURPOSE, body, DiscoveryRequest.class);
         } catch (CryptoException | JacksonException e) {
-            return CompletableFuture.completedFuture(Problem.of(
+            return CompletableFuture.completedFuture(ProblemDetails.of(
                             403,
                             Rejection.Reason.NOT_ALLOWED,
                             "shared secret mismatch; configure the same secret on all members")
@@ -186,11 +186,11 @@ final class ClusterDiscovery {
                 .apply(request)
                 .thenApply(response -> new RestResponse(
                         200, Map.of("Content-Type", "application/octet-stream"), seal(request.nonce(), response), null))
-                .exceptionally(failure -> Problem.of(failure).toResponse());
+                .exceptionally(failure -> ProblemDetails.of(failure).toResponse());
     }
 
     private static CompletionStage<DiscoveryResponse> admit(
-            DiscoveryRequest request, FabricView view, ManagerContext context) {
+            DiscoveryRequest request, FabricView view, RestApiContext context) {
         Node existing = view.managers().stream()
                 .filter(node -> node.name().text().equals(request.name())
                         || (node.services() != null && node.services().api().equals(request.api())))
@@ -215,7 +215,7 @@ final class ClusterDiscovery {
                 .thenCompose(removed -> issueToken(request, context));
     }
 
-    private static CompletionStage<DiscoveryResponse> issueToken(DiscoveryRequest request, ManagerContext context) {
+    private static CompletionStage<DiscoveryResponse> issueToken(DiscoveryRequest request, RestApiContext context) {
         return context.tokens()
                 .issue(ACTOR, new RequestId(request.nonce()), CreateTokenRequest.of(Role.MGMT, TOKEN_TTL, 1))
                 .thenApply(issued -> new DiscoveryResponse(null, issued.text(), null));

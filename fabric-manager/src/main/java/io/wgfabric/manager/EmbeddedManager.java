@@ -11,9 +11,9 @@ import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.ManagerContext;
+import io.wgfabric.manager.rest.RestApiContext;
 import io.wgfabric.manager.rest.RestService;
-import io.wgfabric.manager.rest.routing.Problem;
+import io.wgfabric.manager.rest.routing.ProblemDetails;
 import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.HttpFrontend;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
@@ -83,7 +83,7 @@ public final class EmbeddedManager implements AutoCloseable {
     private final List<Prefix> pools;
     private final @Nullable Authorizer authorizer;
     private final ClusterDiscovery discovery;
-    private final ServerTls tls;
+    private final ManagerTlsConfig tls;
     private final Thread thread = new Thread(this::run, "fabric-manager");
     private final CompletableFuture<EmbeddedFabric> ready = new CompletableFuture<>();
 
@@ -104,7 +104,7 @@ public final class EmbeddedManager implements AutoCloseable {
         authorizer = builder.authorizer;
         settings = builder.settings(self);
         discovery = new ClusterDiscovery(builder.secret);
-        tls = new ServerTls(self.host(), builder.certificate);
+        tls = new ManagerTlsConfig(self.host(), builder.certificate);
     }
 
     /**
@@ -129,7 +129,7 @@ public final class EmbeddedManager implements AutoCloseable {
         return this::handle;
     }
 
-    public ServerTls tls() {
+    public ManagerTlsConfig tls() {
         return tls;
     }
 
@@ -195,7 +195,7 @@ public final class EmbeddedManager implements AutoCloseable {
         }
         return isDiscovery && uninitialized
                 ? discovery.handle(request.body(), memberAddresses())
-                : CompletableFuture.completedFuture(Problem.ofHttp(503).toResponse());
+                : CompletableFuture.completedFuture(ProblemDetails.ofHttp(503).toResponse());
     }
 
     private List<String> memberAddresses() {
@@ -312,7 +312,7 @@ public final class EmbeddedManager implements AutoCloseable {
                 ReloadableKeyManager keyManager,
                 X509ExtendedTrustManager trust,
                 ServerSettings unused) {
-            ManagerContext context = restService.context();
+            RestApiContext context = restService.context();
             EmbeddedFabric embedded = new EmbeddedFabric(
                     context.fabric(), context.keyring(), context.netmaps(), context.refusals(), context.admission());
             if (authorizer != null) {

@@ -1,6 +1,6 @@
 package io.wgfabric.agent.client;
 
-import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.ProblemType;
 import java.io.IOException;
@@ -261,7 +261,7 @@ public final class ControlClient {
             return responseType.cast(new String(response.body(), StandardCharsets.UTF_8));
         }
         try {
-            return RecordCodec.readResponse(response.body(), responseType);
+            return JsonRecordCodec.readResponse(response.body(), responseType);
         } catch (JacksonException e) {
             throw new ControlException(
                     response.status(), "unreadable", "cannot parse the response from manager " + manager, e);
@@ -343,7 +343,7 @@ public final class ControlClient {
                 .header("Content-Type", "application/json")
                 .method(
                         method,
-                        body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(RecordCodec.write(body)))
+                        body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(JsonRecordCodec.write(body)))
                 .build();
     }
 

@@ -4,7 +4,7 @@ import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.wire.ProblemType;
 import java.io.EOFException;
 import java.io.IOException;
@@ -76,7 +76,7 @@ public final class ControlException extends RuntimeException {
         StateVersion asOf = StateVersion.NONE;
         String detail = "manager " + manager + " returned HTTP status " + status;
         try {
-            Map<String, String> problem = RecordCodec.scalars(body);
+            Map<String, String> problem = JsonRecordCodec.scalars(body);
             String type = problem.getOrDefault("type", "");
             slug = type.isEmpty() ? slug : type.substring(type.lastIndexOf(':') + 1);
             detail = problem.getOrDefault("detail", detail);

@@ -1,7 +1,7 @@
 package io.wgfabric.agent.metrics;
 
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.PairReport;
+import io.wgfabric.api.node.TunnelReport;
 import java.time.Instant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -95,7 +95,7 @@ public record NodeMetrics(
                 "Number of peers with a handshake in the last three minutes",
                 stats.livePeers());
         Instant oldest = stats.reports().stream()
-                .map(PairReport::handshakeSeconds)
+                .map(TunnelReport::handshakeSeconds)
                 .filter(Objects::nonNull)
                 .max(Long::compare)
                 .map(now::minusSeconds)

@@ -4,7 +4,7 @@ import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.PairReport;
+import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.wire.Heartbeat.TrafficStats;
 import java.time.Duration;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param traffic null until the interfaces have been read
  * @param reports one report per peer, in netmap order
  */
-public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<PairReport> reports) {
+public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<TunnelReport> reports) {
     public static final PeerStats NONE = new PeerStats(0, null, List.of());
 
     public PeerStats {
@@ -37,18 +37,18 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Pair
      * @param paths the current path to each other node in the netmap
      */
     public static PeerStats of(Netmap netmap, Map<NodeId, PeerPath> paths, ActualNetwork actual, Instant now) {
-        List<PairReport> reports = new ArrayList<>();
+        List<TunnelReport> reports = new ArrayList<>();
         for (Netmap.Member member : netmap.members()) {
             PeerPath path = paths.get(member.id());
             if (path instanceof PeerPath.Relayed relayed) {
-                reports.add(PairReport.relayed(member.id(), relayed.via()));
+                reports.add(TunnelReport.relayed(member.id(), relayed.via()));
             } else if (path != null) {
                 Stream<ActualPeer> entries = Stream.of(
                                 actual.main().peers().get(member.keys().main()),
                                 actual.spare().peers().get(member.keys().spare()))
                         .filter(Objects::nonNull);
                 LongSummaryStatistics ages = handshakeAges(entries, now);
-                reports.add(PairReport.direct(member.id(), ages.getCount() == 0 ? null : ages.getMin()));
+                reports.add(TunnelReport.direct(member.id(), ages.getCount() == 0 ? null : ages.getMin()));
             }
         }
         PeerStats totals = of(actual, now);

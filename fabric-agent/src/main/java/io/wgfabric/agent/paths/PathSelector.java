@@ -49,7 +49,7 @@ public final class PathSelector {
 
     /**
      * How long to wait before removing a peer entry, so that WireGuard can send the peer a final notification. See the
-     * {@linkplain PathSignaler leave signal}.
+     * {@linkplain PathChangeSignaler leave signal}.
      */
     private static final Duration SIGNAL_FLUSH_DELAY = Duration.ofMillis(50);
 
@@ -107,7 +107,7 @@ public final class PathSelector {
             ActualNetwork actual,
             Function<NodeId, PingResult> pings,
             Instant wallClock) {
-        PathEvaluation evaluation = new PathEvaluation(states, netmap, subset, self, actual, pings, wallClock);
+        PeerPathEvaluation evaluation = new PeerPathEvaluation(states, netmap, subset, self, actual, pings, wallClock);
         nextDelay = evaluation.nextDelay;
         unstable = new HashSet<>();
         boolean affectsOthers = !evaluation.liveRelays.equals(liveRelays);
@@ -127,7 +127,7 @@ public final class PathSelector {
                 } else {
                     unconnected.add(peer.id());
                 }
-                nextDelay = PathEvaluation.min(nextDelay, evaluation.nextDelay);
+                nextDelay = PeerPathEvaluation.min(nextDelay, evaluation.nextDelay);
             }
         }
         states.putAll(evaluation.states);
@@ -164,7 +164,7 @@ public final class PathSelector {
             state.direct = true;
             state.attemptStart = now;
             states.put(peer.id(), state);
-            selected.put(peer.id(), PathEvaluation.direct(null, false));
+            selected.put(peer.id(), PeerPathEvaluation.direct(null, false));
             unconnected.add(peer.id());
         }
         return true;
@@ -198,7 +198,7 @@ public final class PathSelector {
 
     /** Returns how long an idle peer must be silent before it is pinged, in a mesh of the given size. */
     public static Duration idleProbeInterval(int nodeCount) {
-        return PathLiveness.idleProbeInterval(nodeCount);
+        return PathFailureDetector.idleProbeInterval(nodeCount);
     }
 
     /** Drops the state of a node that is no longer a member. */

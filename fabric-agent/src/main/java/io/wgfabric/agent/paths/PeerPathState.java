@@ -5,9 +5,9 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The path state of one peer, carried from one {@link PathEvaluation} to the next. Not thread-safe. */
+/** The path state of one peer, carried from one {@link PeerPathEvaluation} to the next. Not thread-safe. */
 final class PeerPathState {
-    final PathLiveness liveness;
+    final PathFailureDetector liveness;
 
     /** When the direct path was abandoned, or null if it never was or has been restored. */
     @Nullable Instant lostAt;
@@ -32,7 +32,7 @@ final class PeerPathState {
     Instant attemptStart = Instant.MIN;
 
     PeerPathState(Instant now) {
-        liveness = new PathLiveness(now);
+        liveness = new PathFailureDetector(now);
         lastConnected = now;
     }
 }

@@ -42,7 +42,7 @@ final class InterfaceDiff {
             DesiredNetwork desired,
             InterfaceKey key,
             ActualInterface actual,
-            PeerSlotAssignment assignment,
+            PeerInterfaceAssignment assignment,
             Instant now) {
         this.slot = slot;
         this.desired = desired;
@@ -65,7 +65,7 @@ final class InterfaceDiff {
      * both ends, so an entry keeps its PSK while the interface keeps its old key. It also keeps a PSK that this node no
      * longer knows, to avoid breaking the tunnel.
      */
-    private @Nullable PresharedKey selectPsk(DesiredPeer peer, PublicKey peerKey, PeerSlotAssignment assignment) {
+    private @Nullable PresharedKey selectPsk(DesiredPeer peer, PublicKey peerKey, PeerInterfaceAssignment assignment) {
         PresharedKey desiredPsk = peer.psk(slot);
         ActualPeer entry = rekeys ? null : actual.peers().get(peerKey);
         if (entry == null) {
@@ -77,7 +77,7 @@ final class InterfaceDiff {
     }
 
     private PeerConfig peerConfig(
-            DesiredPeer peer, PublicKey peerKey, PresharedKey psk, PeerSlotAssignment assignment) {
+            DesiredPeer peer, PublicKey peerKey, PresharedKey psk, PeerInterfaceAssignment assignment) {
         if (!peer.initiator()) {
             return new PeerConfig(peerKey, peer.allowedIps(), null, 0, psk);
         }

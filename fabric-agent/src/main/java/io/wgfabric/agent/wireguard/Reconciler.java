@@ -38,7 +38,7 @@ public final class Reconciler {
      * @param now the current time on the wall clock that produced the handshake times in {@code actual}
      */
     public static ReconcilePlan reconcile(DesiredNetwork desired, ActualNetwork actual, Instant now) {
-        PeerSlotAssignment assignment = PeerSlotAssignment.decide(desired, actual, now);
+        PeerInterfaceAssignment assignment = PeerInterfaceAssignment.decide(desired, actual, now);
         List<InterfaceDiff> diffs = new ArrayList<>();
         diffs.add(new InterfaceDiff(MAIN, desired, desired.main(), actual.main(), assignment, now));
         InterfaceKey spare = desired.spare();
@@ -69,7 +69,7 @@ public final class Reconciler {
     private static void retireSpare(
             DesiredNetwork desired,
             ActualInterface spare,
-            PeerSlotAssignment assignment,
+            PeerInterfaceAssignment assignment,
             Instant now,
             List<NetworkChange> changes) {
         Set<Prefix> memberPrefixes = new TreeSet<>();
@@ -96,7 +96,7 @@ public final class Reconciler {
      * specific route moves a peer to the spare interface, and removing it moves the peer back.
      */
     private static void putRoutes(
-            DesiredNetwork desired, ActualNetwork actual, PeerSlotAssignment assignment, List<NetworkChange> changes) {
+            DesiredNetwork desired, ActualNetwork actual, PeerInterfaceAssignment assignment, List<NetworkChange> changes) {
         Map<Prefix, IpRoute> desiredRoutes = poolRoutes(desired);
         desiredRoutes.forEach((prefix, route) -> {
             if (!Objects.equals(route, actual.main().routes().get(prefix))) {

@@ -10,7 +10,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.PairReport;
+import io.wgfabric.api.node.TunnelReport;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -54,10 +54,10 @@ class NodeMetricsTest {
                 2,
                 null,
                 List.of(
-                        PairReport.direct(NodeId.of(1), 12L),
-                        PairReport.direct(NodeId.of(2), 90L),
-                        PairReport.direct(NodeId.of(3), null),
-                        PairReport.relayed(NodeId.of(4), NodeId.of(1))));
+                        TunnelReport.direct(NodeId.of(1), 12L),
+                        TunnelReport.direct(NodeId.of(2), 90L),
+                        TunnelReport.direct(NodeId.of(3), null),
+                        TunnelReport.relayed(NodeId.of(4), NodeId.of(1))));
 
         assertEquals(
                 Map.ofEntries(

@@ -17,7 +17,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
-import io.wgfabric.api.node.PairReport;
+import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.wire.Heartbeat.TrafficStats;
@@ -121,10 +121,10 @@ class PeerStatsTest {
 
         assertEquals(
                 List.of(
-                        PairReport.direct(NodeId.of(1), 70L),
-                        PairReport.direct(NodeId.of(2), 9L),
-                        PairReport.relayed(NodeId.of(3), NodeId.of(1)),
-                        PairReport.direct(NodeId.of(4), null)),
+                        TunnelReport.direct(NodeId.of(1), 70L),
+                        TunnelReport.direct(NodeId.of(2), 9L),
+                        TunnelReport.relayed(NodeId.of(3), NodeId.of(1)),
+                        TunnelReport.direct(NodeId.of(4), null)),
                 PeerStats.of(netmap, paths, actual, NOW).reports(),
                 "must report every peer but not the local node");
     }

@@ -318,9 +318,9 @@ class PathSelectorTest {
     @Test
     void abandonsSilentDirectPathAndDropsSession() {
         TestNode local = holePunchedNode();
-        advance(PathLiveness.DEAD_TIMEOUT);
+        advance(PathFailureDetector.DEAD_TIMEOUT);
         direct(local.pathTo(right));
-        local.pings.put(right.id(), new PingResult(PathLiveness.MAX_LOST_PINGS, null));
+        local.pings.put(right.id(), new PingResult(PathFailureDetector.MAX_LOST_PINGS, null));
         assertNull(attempt(local.pathTo(right)), "the peer entry must be removed to drop its session");
         local.peers.remove(right.keys().main());
         Member moved = with(right, nat("198.51.100.5:6006", true), null);
@@ -342,7 +342,7 @@ class PathSelectorTest {
         direct(local.pathTo(moved));
         advance(Duration.ofSeconds(30));
         local.refreshHubSessions();
-        local.pings.put(right.id(), new PingResult(PathLiveness.MAX_LOST_PINGS, null));
+        local.pings.put(right.id(), new PingResult(PathFailureDetector.MAX_LOST_PINGS, null));
         via(local.pathTo(moved));
         local.peers.remove(right.keys().main());
 
@@ -359,8 +359,8 @@ class PathSelectorTest {
     @Test
     void retriesContinuouslyWhenLostPeerLeavesNat() {
         TestNode local = holePunchedNode();
-        advance(PathLiveness.DEAD_TIMEOUT);
-        local.pings.put(right.id(), new PingResult(PathLiveness.MAX_LOST_PINGS, null));
+        advance(PathFailureDetector.DEAD_TIMEOUT);
+        local.pings.put(right.id(), new PingResult(PathFailureDetector.MAX_LOST_PINGS, null));
         via(local.pathTo(right));
         local.peers.remove(right.keys().main());
 
@@ -375,9 +375,9 @@ class PathSelectorTest {
     @Test
     void abandonsPathThatReceivesOnlyHandshakeInitiations() {
         TestNode local = holePunchedNode();
-        local.pings.put(right.id(), new PingResult(PathLiveness.MAX_LOST_PINGS, null));
-        advance(PathLiveness.DEAD_TIMEOUT);
-        local.session(right, now.minus(PathLiveness.DEAD_TIMEOUT), 100 + 148);
+        local.pings.put(right.id(), new PingResult(PathFailureDetector.MAX_LOST_PINGS, null));
+        advance(PathFailureDetector.DEAD_TIMEOUT);
+        local.session(right, now.minus(PathFailureDetector.DEAD_TIMEOUT), 100 + 148);
         via(local.pathTo(right));
         assertTrue(
                 local.paths.untilSwitch(now).toMillis() > 0,
@@ -388,9 +388,9 @@ class PathSelectorTest {
     @Test
     void keepsDirectPathWithInboundTrafficDespiteLostPings() {
         TestNode local = holePunchedNode();
-        local.pings.put(right.id(), new PingResult(PathLiveness.MAX_LOST_PINGS, null));
-        advance(PathLiveness.DEAD_TIMEOUT);
-        local.session(right, now.minus(PathLiveness.DEAD_TIMEOUT), 101);
+        local.pings.put(right.id(), new PingResult(PathFailureDetector.MAX_LOST_PINGS, null));
+        advance(PathFailureDetector.DEAD_TIMEOUT);
+        local.session(right, now.minus(PathFailureDetector.DEAD_TIMEOUT), 101);
         direct(local.pathTo(right));
     }
 
@@ -492,8 +492,8 @@ class PathSelectorTest {
         NodeId first = via(local.pathTo(right));
         assertTrue(local.paths.monitored().contains(first));
         Member relay = first.equals(hubA.id()) ? hubA : hubB;
-        advance(PathLiveness.DEAD_TIMEOUT);
-        local.pings.put(first, new PingResult(PathLiveness.MAX_LOST_PINGS, null));
+        advance(PathFailureDetector.DEAD_TIMEOUT);
+        local.pings.put(first, new PingResult(PathFailureDetector.MAX_LOST_PINGS, null));
         NodeId second = via(local.pathTo(right));
         assertFalse(second.equals(first));
         local.session(relay, now, now.toEpochMilli());
@@ -628,8 +628,8 @@ class PathSelectorTest {
         spoke.refreshHubSessions();
         assertTrue(spoke.hubPathTo(hubB, members) instanceof PeerPath.Direct);
         assertEquals(new PeerPath.Relayed(hubA.id(), null), spoke.hubPathTo(publicPeer, members));
-        spoke.pings.put(hubA.id(), new PingResult(PathLiveness.MAX_LOST_PINGS, null));
-        advance(PathLiveness.DEAD_TIMEOUT);
+        spoke.pings.put(hubA.id(), new PingResult(PathFailureDetector.MAX_LOST_PINGS, null));
+        advance(PathFailureDetector.DEAD_TIMEOUT);
         assertEquals(new PeerPath.Relayed(hubB.id(), null), spoke.hubPathTo(publicPeer, members));
         assertNull(
                 new TestNode(left).hubPathTo(publicPeer, List.of(publicPeer, left)),

@@ -88,7 +88,7 @@ public record Node(
      */
     public record Connectivity(
             NodeEndpoints endpoints,
-            @Nullable ManagerServices services,
+            @Nullable ManagerEndpoints services,
             @Nullable NodeRouting routing) {}
 
     public enum State {
@@ -197,7 +197,7 @@ public record Node(
         return connectivity.endpoints;
     }
 
-    public @Nullable ManagerServices services() {
+    public @Nullable ManagerEndpoints services() {
         return connectivity.services;
     }
 
@@ -227,7 +227,7 @@ public record Node(
         return new Node(id, name, tags, enrollment, status, new KeyState(keys, since, rotation()), connectivity);
     }
 
-    public Node withEndpoints(NodeEndpoints endpoints, @Nullable ManagerServices services) {
+    public Node withEndpoints(NodeEndpoints endpoints, @Nullable ManagerEndpoints services) {
         return new Node(
                 id,
                 name,

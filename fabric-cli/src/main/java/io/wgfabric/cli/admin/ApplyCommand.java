@@ -68,7 +68,7 @@ public final class ApplyCommand extends ApiCommand {
     @Override
     public Integer call() throws IOException {
         ClusterConfig desired = ClusterConfig.read(file);
-        ApplyPlan plan = new ApplyPlan(new ClusterSnapshot(client.api()), desired);
+        ApplyPlan plan = new ApplyPlan(new ClusterConfigSnapshot(client.api()), desired);
         List<ApplyPlan.Step> steps = plan.steps();
         List<String> lines = steps.stream().map(ApplyPlan.Step::text).toList();
         if (printer.isTable()) {
@@ -197,7 +197,7 @@ public final class ApplyCommand extends ApiCommand {
     public static final class ExportCommand extends ApiCommand {
         @Override
         public Integer call() throws IOException {
-            JsonNode cluster = ClusterConfig.toTree(new ClusterSnapshot(client.api()).export());
+            JsonNode cluster = ClusterConfig.toTree(new ClusterConfigSnapshot(client.api()).export());
             printer.print(cluster, () -> YamlCodec.format(cluster));
             return 0;
         }

@@ -52,12 +52,12 @@ final class ApplyPlan {
 
     record CreateOperatorStep(String text, String name, Operator.AccessLevel access) implements Step {}
 
-    private final ClusterSnapshot live;
+    private final ClusterConfigSnapshot live;
     private final List<Step> steps = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
     private @Nullable AccessPolicy testablePolicy;
 
-    ApplyPlan(ClusterSnapshot live, ClusterConfig file) {
+    ApplyPlan(ClusterConfigSnapshot live, ClusterConfig file) {
         this.live = live;
         SortedMap<String, NodeConfig> nodes = new TreeMap<>(orEmpty(file.nodes()));
         nodes.keySet().stream()
@@ -157,12 +157,12 @@ final class ApplyPlan {
      */
     private void planHub(String name, NodeConfig desired, boolean hub) {
         NodeInfo node = node(name);
-        boolean manager = ClusterSnapshot.isManager(node);
+        boolean manager = ClusterConfigSnapshot.isManager(node);
         if (Objects.requireNonNullElse(desired.hub(), manager) != hub
                 || node.forwarding().hub() == hub) {
             return;
         }
-        if (hub && !manager && Collections.disjoint(ClusterSnapshot.advertisedRoutes(node), live.pools)) {
+        if (hub && !manager && Collections.disjoint(ClusterConfigSnapshot.advertisedRoutes(node), live.pools)) {
             notes.add("node " + name + " cannot be a hub until 'fabric peer advertise-routes hub' is run on it");
         } else {
             addNodeUpdate(name, hub ? "hub" : "not a hub", (api, id) -> api.setHub(id, hub));
@@ -188,8 +188,8 @@ final class ApplyPlan {
     private void planRoutes(SortedMap<String, NodeConfig> nodes) {
         List<Runnable> additions = new ArrayList<>();
         nodes.forEach((name, desired) -> {
-            Set<Prefix> approved = ClusterSnapshot.approvedRoutes(node(name));
-            List<Prefix> advertised = ClusterSnapshot.advertisedRoutes(node(name));
+            Set<Prefix> approved = ClusterConfigSnapshot.approvedRoutes(node(name));
+            List<Prefix> advertised = ClusterConfigSnapshot.advertisedRoutes(node(name));
             List<Prefix> target = new ArrayList<>();
             for (Prefix subnet : orEmpty(desired.routes())) {
                 if (advertised.contains(subnet) || node(name).device() != null) {

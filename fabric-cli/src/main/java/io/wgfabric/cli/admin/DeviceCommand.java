@@ -15,7 +15,7 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.NodeNameCompleter;
 import io.wgfabric.cli.support.Subcommands;
-import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
 import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;

@@ -18,7 +18,7 @@ import io.wgfabric.core.wire.ApiResponses.IdentityProviderInfo;
 import io.wgfabric.core.wire.ApiResponses.SignInOptions;
 import io.wgfabric.manager.devices.QrImage;
 import io.wgfabric.manager.oidc.OpenIdClient;
-import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
 import io.wgfabric.manager.storage.OperatorFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -78,7 +78,7 @@ final class LoginCommand implements Callable<Integer> {
         if (file == null || existing == null || existing.signIn() == null) {
             printLink();
         } else {
-            signIn(existing, fetchProvider(ManagerClients.anonymous(existing)), file);
+            signIn(existing, fetchProvider(ManagerApiClientFactory.anonymous(existing)), file);
         }
         return 0;
     }
@@ -128,7 +128,7 @@ final class LoginCommand implements Callable<Integer> {
                 OperatorFile.OidcSession.of(
                         provider.issuer(), provider.client(), tokens.refreshToken(), provider.recheckSeconds()));
         ApiResponses.SessionInfo session =
-                ManagerClients.forOperator(signedIn).call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
+                ManagerApiClientFactory.forOperator(signedIn).call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));
         printer.printValue(session, () -> "Signed in as " + session.name() + " with role " + session.access() + ".\n");
     }

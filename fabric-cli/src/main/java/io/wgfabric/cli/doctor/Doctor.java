@@ -18,7 +18,7 @@ import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.server.ConnectivityProbe;
-import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
 import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
@@ -77,9 +77,9 @@ public final class Doctor {
             checkNode(installation, installation.node());
         }
         try {
-            ManagerClients.ClientWithTrust connection =
+            ManagerApiClientFactory.ClientWithTrust connection =
                     operatorFile != null && (preferOperator || installation.node() == null)
-                            ? ManagerClients.forOperatorWithTrust(operatorFile)
+                            ? ManagerApiClientFactory.forOperatorWithTrust(operatorFile)
                             : connect(installation);
             if (connection != null) {
                 checkManagers(installation, connection);
@@ -93,14 +93,14 @@ public final class Doctor {
         findings.add(finding);
     }
 
-    private static ManagerClients.@Nullable ClientWithTrust connect(NodeInstallation installation) throws IOException {
+    private static ManagerApiClientFactory.@Nullable ClientWithTrust connect(NodeInstallation installation) throws IOException {
         NodeStore node = installation.node();
         if (node == null) {
             return null;
         }
         return installation.settings() == null
-                ? new ManagerClients.ClientWithTrust(NodeClientFactory.of(node), NodeClientFactory.trustManager(node.identityStore()))
-                : ManagerClients.forDataDirectoryWithTrust(installation.dataDir());
+                ? new ManagerApiClientFactory.ClientWithTrust(NodeClientFactory.of(node), NodeClientFactory.trustManager(node.identityStore()))
+                : ManagerApiClientFactory.forDataDirectoryWithTrust(installation.dataDir());
     }
 
     private void checkHost(NodeInstallation installation) {
@@ -173,7 +173,7 @@ public final class Doctor {
      * time.
      */
     private @Nullable Duration clockOffset(NodeInstallation installation) throws IOException {
-        ManagerClients.ClientWithTrust connection = connect(installation);
+        ManagerApiClientFactory.ClientWithTrust connection = connect(installation);
         if (connection == null) {
             return null;
         }
@@ -196,7 +196,7 @@ public final class Doctor {
         PortOwner replicationOwner =
                 !replicationOpen ? PortOwner.NONE : apiServing ? PortOwner.THIS_MANAGER : PortOwner.OTHER_PROCESS;
         add(NodeChecks.checkListener(settings.replicationPort(), "--replication-port", replicationOwner));
-        for (String address : ManagerClients.otherReplicationAddresses(installation.dataDir())) {
+        for (String address : ManagerApiClientFactory.otherReplicationAddresses(installation.dataDir())) {
             boolean reachable =
                     ConnectivityProbe.acceptsTcp(HostPort.parse(address, ServerSettings.DEFAULT_REPLICATION_PORT));
             add(NodeChecks.checkReplication(address, reachable));
@@ -205,14 +205,14 @@ public final class Doctor {
 
     private boolean isThisCluster(NodeInstallation installation, HostPort api) throws IOException {
         return new ClockOffsetProbe(
-                        ManagerClients.forDataDirectoryWithTrust(installation.dataDir())
+                        ManagerApiClientFactory.forDataDirectoryWithTrust(installation.dataDir())
                                 .trust(),
                         clock)
                 .offset(api.toString())
                 .isPresent();
     }
 
-    private void checkManagers(NodeInstallation installation, ManagerClients.ClientWithTrust connection)
+    private void checkManagers(NodeInstallation installation, ManagerApiClientFactory.ClientWithTrust connection)
             throws IOException {
         List<ManagerReport> reports = new ManagerProbe(connection.client(), connection.trust(), clock).probeAll();
         for (ManagerReport report : reports) {

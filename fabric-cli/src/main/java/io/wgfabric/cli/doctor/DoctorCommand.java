@@ -54,14 +54,14 @@ public final class DoctorCommand implements Callable<Integer> {
         List<Finding> findings = pair.isEmpty()
                 ? Doctor.diagnose(
                         client.dataDir(), client.operatorFile(), client.hasExplicitContext(), InstantSource.system())
-                : PairChecks.diagnose(fetchNode(pair.get(0)), fetchNode(pair.get(1)));
+                : NodeConnectivityChecks.diagnose(fetchNode(pair.get(0)), fetchNode(pair.get(1)));
         printer.print(toJson(findings), () -> format(findings));
         return findings.stream().anyMatch(finding -> finding.severity() == Severity.FAILED) ? 1 : 0;
     }
 
-    private PairChecks.PairMember fetchNode(String node) throws IOException {
+    private NodeConnectivityChecks.PairMember fetchNode(String node) throws IOException {
         FabricClient api = client.api();
-        return new PairChecks.PairMember(api.getNode(node).value(), api.listPairs(node).value());
+        return new NodeConnectivityChecks.PairMember(api.getNode(node).value(), api.listPairs(node).value());
     }
 
     private static ArrayNode toJson(List<Finding> findings) {

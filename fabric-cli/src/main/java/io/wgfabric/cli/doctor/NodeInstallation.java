@@ -2,7 +2,7 @@ package io.wgfabric.cli.doctor;
 
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.manager.server.FabricServer;
-import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
@@ -57,7 +57,7 @@ record NodeInstallation(
         paths.add(dataDir);
         if (settings != null) {
             paths.add(node.directory());
-            paths.addAll(ManagerClients.secretFiles(dataDir, settings));
+            paths.addAll(ManagerApiClientFactory.secretFiles(dataDir, settings));
         } else {
             paths.addAll(node.identityStore().directory().secretFiles());
         }

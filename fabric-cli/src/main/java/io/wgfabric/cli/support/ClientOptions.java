@@ -2,7 +2,7 @@ package io.wgfabric.cli.support;
 
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.manager.client.FabricClient;
-import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +56,7 @@ public final class ClientOptions {
             return FabricClient.using(sharedClient);
         }
         Path file = operatorFile();
-        return file == null ? FabricClient.using(ManagerClients.forDataDirectory(dataDir())) : FabricClient.open(file);
+        return file == null ? FabricClient.using(ManagerApiClientFactory.forDataDirectory(dataDir())) : FabricClient.open(file);
     }
 
     /** Returns the operator credential file, or null to use the credential in the data directory. */

@@ -16,8 +16,8 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.cli.FabricCommand;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.codec.RecordCodec;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.codec.JsonRecordCodec;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.presence.ClusterClock;
@@ -207,7 +207,7 @@ class ClockSkewTest {
             byte[] sealingKey = SealingKeyFile.open(root.resolve("m1").resolve("sealing.key"), PassphraseProvider.NONE)
                     .sealingKey();
             ClusterKeyring keyring =
-                    ClusterKeyring.open(manager.fabric().view(), new Sealer(sealingKey), Duration.ofDays(3));
+                    ClusterKeyring.open(manager.fabric().view(), new SecretCipher(sealingKey), Duration.ofDays(3));
             Instant notBefore = notBefore(store.directory().path());
             OffsetClock localClock = new OffsetClock();
             SortedSet<String> voters = new TreeSet<>(List.of("m1", "m2", "m3"));
@@ -221,7 +221,7 @@ class ClockSkewTest {
 
             localClock.offset = Duration.ofDays(2);
             renewer.renewIfNeeded(manager.fabric().view(), keyring);
-            clock.receive("m2", RecordCodec.write(new ClusterClock.ClockMessage(Instant.now(), null)));
+            clock.receive("m2", JsonRecordCodec.write(new ClusterClock.ClockMessage(Instant.now(), null)));
             renewer.renewIfNeeded(manager.fabric().view(), keyring);
             assertEquals(notBefore, notBefore(store.directory().path()));
 

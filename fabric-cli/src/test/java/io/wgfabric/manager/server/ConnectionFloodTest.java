@@ -111,7 +111,7 @@ class ConnectionFloodTest {
      */
     private static long timeOperatorRequest(ManagerProcess manager) throws IOException {
         long startNanos = System.nanoTime();
-        JsonNode status = ManagerClients.forDataDirectory(manager.dataDirectory())
+        JsonNode status = ManagerApiClientFactory.forDataDirectory(manager.dataDirectory())
                 .call("GET", "/v1/status", null, JsonNode.class);
         assertEquals(
                 "m1", status.path("answeredBy").asString(status.path("self").asString("m1")));

@@ -81,7 +81,7 @@ class FabricServerTest {
         List<List<Address>> addresses =
                 view(second).nodes().stream().map(node -> node.addresses()).toList();
         assertEquals(6, addresses.stream().flatMap(List::stream).distinct().count());
-        JsonNode status = ManagerClients.forDataDirectory(cluster.dataDirectory("m3"))
+        JsonNode status = ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m3"))
                 .call("GET", "/v1/status", null, JsonNode.class);
         assertEquals("m3", status.path("manager").path("name").asString());
         assertEquals("m1", status.path("leader").path("name").asString());
@@ -96,7 +96,7 @@ class FabricServerTest {
         await().until(() -> second.fabric().log().status().voters().size() == 3);
         first.close();
 
-        ControlClient client = ManagerClients.forDataDirectory(cluster.dataDirectory("m2"));
+        ControlClient client = ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m2"));
         JsonNode created = client.call("POST", "/v1/tokens", Map.of("role", "peer"), JsonNode.class);
         FabricServer restarted = cluster.run("m1");
 
@@ -127,7 +127,7 @@ class FabricServerTest {
         FabricServer first = cluster.init("m1");
         FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
 
-        ManagerClients.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m2", null, Void.class);
+        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m2", null, Void.class);
 
         assertTrue(second.awaitStop());
         await().until(() -> first.fabric().log().status().voters().size() == 1);
@@ -159,7 +159,7 @@ class FabricServerTest {
         partitioned.set(true);
         await().until(() -> third.fabric().log().status().connected().size() == 1);
 
-        ManagerClients.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m3", null, Void.class);
+        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m3", null, Void.class);
 
         assertTrue(third.awaitStop());
         assertEquals(
@@ -182,7 +182,7 @@ class FabricServerTest {
             FutureTask<Boolean> stopResult = new FutureTask<>(second::awaitStop);
             new Thread(stopResult).start();
             logs.get(1).fallBehind();
-            ManagerClients.forDataDirectory(cluster.dataDirectory("m1"))
+            ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
                     .call("DELETE", "/v1/nodes/m2", null, Void.class);
             await().until(() -> first.fabric().log().status().voters().size() == 1);
 

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.cli.FabricCommand;
@@ -19,7 +19,7 @@ import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.PersistentRaftState;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import io.wgfabric.manager.storage.DataDirectory;
@@ -123,7 +123,7 @@ class FeatureLevelUpgradeTest {
 
     /** Rotates the cluster's secret encryption key, a command that managers below feature level 2 do not support. */
     private void rotateSealingKey() throws IOException {
-        ManagerClients.forDataDirectory(cluster.dataDirectory("m1"))
+        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
                 .call("POST", "/v1/sealing-key/rotate", null, Void.class);
     }
 
@@ -143,7 +143,7 @@ class FeatureLevelUpgradeTest {
     void unknownCommandInLogFailsStartup() throws Exception {
         FabricServer server = cluster.init("m1");
         Node self = server.self();
-        ManagerServices services = Objects.requireNonNull(self.services());
+        ManagerEndpoints services = Objects.requireNonNull(self.services());
         assertEquals(FeatureLevels.LATEST, services.maxFeatureLevel());
         server.close();
         IdentityStore.Identity identity =
@@ -164,7 +164,7 @@ class FeatureLevelUpgradeTest {
     /** Appends a committed entry with a command that only a newer version knows. */
     private static void appendUnknownCommand(Path raft, String owner) throws IOException {
         try (WriteAheadLog log = WriteAheadLog.open(raft, owner)) {
-            PersistentState restored = log.persistentState();
+            PersistentRaftState restored = log.persistentState();
             RaftEntry last = restored.entries().get(restored.entries().size() - 1);
             byte[] known = StateCodec.encode(new CommandEnvelope(
                     Instant.EPOCH,

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.storage.DataDirectory;
@@ -95,7 +95,7 @@ final class ManagerAddressChangeTest {
         return server.fabric().view().managers().stream()
                 .map(Node::services)
                 .filter(Objects::nonNull)
-                .map(ManagerServices::api)
+                .map(ManagerEndpoints::api)
                 .sorted()
                 .toList();
     }
@@ -217,7 +217,7 @@ final class ManagerAddressChangeTest {
             Files.writeString(hosts, "127.0.0.1 localhost\n192.0.2.1 m1.example.net\n");
             manager.awaitOutput("is running at revision");
 
-            ControlClient operator = ManagerClients.forOperator(DataDirectory.operatorFile(manager.dataDirectory()));
+            ControlClient operator = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(manager.dataDirectory()));
             operator.setManagers(List.of(manager.api()));
             awaitEndpoint(operator, "192.0.2.1");
             Files.writeString(hosts, "127.0.0.1 localhost\n192.0.2.7 m1.example.net\n");

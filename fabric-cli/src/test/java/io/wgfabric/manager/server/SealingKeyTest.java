@@ -13,9 +13,9 @@ import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.cli.FabricCommand;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.manager.storage.PassphraseProvider;
@@ -78,7 +78,7 @@ class SealingKeyTest {
     }
 
     private void rotate() throws IOException {
-        ManagerClients.forDataDirectory(cluster.dataDirectory("m1"))
+        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
                 .call("POST", "/v1/sealing-key/rotate", null, Void.class);
     }
 
@@ -89,7 +89,7 @@ class SealingKeyTest {
     private static void awaitManagerKeys(FabricServer server, int managers) {
         await().until(() -> view(server).nodes().stream()
                         .filter(node -> {
-                            ManagerServices services = node.services();
+                            ManagerEndpoints services = node.services();
                             return services != null && services.key() != null;
                         })
                         .count()
@@ -105,7 +105,7 @@ class SealingKeyTest {
     void retriedRotationIsIdempotent() throws Exception {
         FabricServer first = cluster.init("m1");
         awaitManagerKeys(first, 1);
-        ControlClient client = ManagerClients.forDataDirectory(cluster.dataDirectory("m1"));
+        ControlClient client = ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"));
         String path = "/v1/sealing-key/rotate";
         String response = client.call("POST", path, null, String.class, "once");
         await().until(() -> hasCurrentKey("m1", first));
@@ -128,7 +128,7 @@ class SealingKeyTest {
         FabricServer offline = cluster.join("m3", token);
         FabricServer removed = cluster.join("m4", token);
         awaitManagerKeys(first, 4);
-        ManagerClients.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m4", null, Void.class);
+        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m4", null, Void.class);
         assertTrue(removed.awaitStop());
         byte[] before = readKey("m1");
         assertArrayEquals(before, readKey("m4"));
@@ -283,7 +283,7 @@ class SealingKeyTest {
                     view(first), SealingKeyFile.open(keyFile(name), passphrase).sealingKey()));
             sealingKey = SealingKeyFile.open(keyFile(name), passphrase).sealingKey();
         }
-        assertEquals(Sealer.KEY_BYTES, sealingKey.length);
+        assertEquals(SecretCipher.KEY_BYTES, sealingKey.length);
         second.close();
         byte[] before = Files.readAllBytes(keyFile("m2"));
 

@@ -21,7 +21,7 @@ import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
@@ -206,7 +206,7 @@ class SecretLeakTest {
                 "operator",
                 OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
                         .credential());
-        Sealer sealer = new Sealer(sealingKey);
+        SecretCipher sealer = new SecretCipher(sealingKey);
         server.fabric().view().sealedSecrets().forEach((name, ciphertext) -> {
             byte[] secret = sealer.unseal(name, ciphertext);
             scanner.registerClusterSecret(name, secret);
@@ -307,7 +307,7 @@ class SecretLeakTest {
         byte[] backup = send(server, "GET", "/v1/backup", admin, null);
         outputs.put("backup", backup);
         byte[] sealed = Arrays.copyOfRange(backup, bodyOffset(backup), backup.length);
-        outputs.put("decrypted backup", StateCodec.encode(Backup.parse(sealed).open(new Sealer(sealingKey))));
+        outputs.put("decrypted backup", StateCodec.encode(Backup.parse(sealed).open(new SecretCipher(sealingKey))));
     }
 
     /** Sends a request and returns the response headers and body. */
@@ -421,7 +421,7 @@ class SecretLeakTest {
                 ManagerProcess second = new ManagerProcess(root, marker + "2")) {
             first.init(Map.of("FABRIC_PASSPHRASE", passphrase));
             String token = TestPeer.withRetry(
-                            ManagerClients.forDataDirectory(first.dataDirectory()),
+                            ManagerApiClientFactory.forDataDirectory(first.dataDirectory()),
                             "POST",
                             "/v1/tokens",
                             Map.of("role", "mgmt", "uses", 1),

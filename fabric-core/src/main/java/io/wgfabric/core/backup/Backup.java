@@ -8,7 +8,7 @@ import io.wgfabric.core.codec.CodecException;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.model.FabricState;
 import java.nio.ByteBuffer;
@@ -40,7 +40,7 @@ public final class Backup {
      * @param taken the creation time, by the clock of the manager that made the backup
      * @param digest the SHA-256 of the state
      * @param level the feature level required to restore the backup
-     * @param sealedUnder the {@link Sealer#fingerprint} of the sealing key
+     * @param sealedUnder the {@link SecretCipher#fingerprint} of the sealing key
      */
     public record Header(
             ClusterId cluster,
@@ -74,7 +74,7 @@ public final class Backup {
      *
      * @throws BackupException if the state is too large or has no cluster
      */
-    public static byte[] seal(FabricState state, Sealer sealer, Instant now) {
+    public static byte[] seal(FabricState state, SecretCipher sealer, Instant now) {
         Cluster cluster = state.cluster();
         if (cluster == null) {
             throw new BackupException("cluster is not bootstrapped yet");
@@ -152,7 +152,7 @@ public final class Backup {
      *
      * @throws BackupException if any check fails
      */
-    public FabricState open(Sealer sealer) {
+    public FabricState open(SecretCipher sealer) {
         if (!sealer.fingerprint().equals(header.sealedUnder())) {
             throw new BackupException("wrong sealing key: the backup requires key " + header.sealedUnder()
                     + " of cluster " + header.cluster() + ", but got " + sealer.fingerprint());

@@ -34,7 +34,7 @@ public final class Json {
     }
 
     private static JsonMapper build() {
-        return JsonMapper.builder(RecordCodec.FACTORY)
+        return JsonMapper.builder(JsonRecordCodec.FACTORY)
                 .changeDefaultVisibility(visibility -> visibility
                         .withFieldVisibility(Visibility.ANY)
                         .withGetterVisibility(Visibility.NONE)
@@ -43,16 +43,16 @@ public final class Json {
                 .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
                 .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-                .addMixIn(Command.class, TypeTags.CommandMixin.class)
-                .addMixIn(Event.class, TypeTags.EventMixin.class)
-                .addMixIn(Outcome.class, TypeTags.OutcomeMixin.class)
+                .addMixIn(Command.class, JsonTypeTags.CommandMixin.class)
+                .addMixIn(Event.class, JsonTypeTags.EventMixin.class)
+                .addMixIn(Outcome.class, JsonTypeTags.OutcomeMixin.class)
                 .addModule(valueTypesModule())
                 .build();
     }
 
     private static SimpleModule valueTypesModule() {
         SimpleModule module = new SimpleModule("fabric-values");
-        RecordCodec.STRING_FORMATS.forEach(format -> register(module, format));
+        JsonRecordCodec.STRING_FORMATS.forEach(format -> register(module, format));
         module.addKeyDeserializer(NodeId.class, new KeyDeserializer() {
             @Override
             public Object deserializeKey(String key, DeserializationContext context) {
@@ -88,7 +88,7 @@ public final class Json {
         return module;
     }
 
-    private static <T> void register(SimpleModule module, RecordCodec.StringFormat<T> format) {
+    private static <T> void register(SimpleModule module, JsonRecordCodec.StringFormat<T> format) {
         module.addSerializer(format.type(), new ValueSerializer<T>() {
             @Override
             public void serialize(T value, JsonGenerator out, SerializationContext context) {

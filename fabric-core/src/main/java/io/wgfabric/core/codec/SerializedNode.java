@@ -6,7 +6,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.KeyRotation;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
@@ -30,7 +30,7 @@ public record SerializedNode(
         List<Address> addresses,
         NodeKeys keys,
         NodeEndpoints endpoints,
-        @Nullable ManagerServices services,
+        @Nullable ManagerEndpoints services,
         SortedSet<String> tags,
         boolean ephemeral,
         @Nullable TokenId token,

@@ -283,7 +283,7 @@ public final class CertificateAuthority {
     /** Verifies a CSR's signature (RFC 2986 section 4.2). BouncyCastle's verifier would compute it twice. */
     private static boolean isSignedBy(PKCS10CertificationRequest csr, PublicKey key)
             throws GeneralSecurityException, IOException {
-        Signature signature = Signatures.ecdsa();
+        Signature signature = SignatureProviders.ecdsa();
         signature.initVerify(key);
         signature.update(csr.toASN1Structure().getCertificationRequestInfo().getEncoded(ASN1Encoding.DER));
         return csr.getSignatureAlgorithm().getAlgorithm().equals(EcdsaSigner.ALGORITHM.getAlgorithm())
@@ -297,7 +297,7 @@ public final class CertificateAuthority {
     private static Bytes signEncoded(X509v3CertificateBuilder builder, PrivateKey key) {
         try {
             return Bytes.of(
-                    builder.build(new EcdsaSigner(Signatures.ecdsa(), key)).getEncoded());
+                    builder.build(new EcdsaSigner(SignatureProviders.ecdsa(), key)).getEncoded());
         } catch (GeneralSecurityException | IOException e) {
             throw new CryptoException("cannot sign the certificate", e);
         }

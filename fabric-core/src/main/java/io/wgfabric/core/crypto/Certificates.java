@@ -71,7 +71,7 @@ public final class Certificates {
     public static Bytes createCsr(KeyPair keyPair) {
         try {
             return Bytes.of(new JcaPKCS10CertificationRequestBuilder(new X500Name("CN=node"), keyPair.getPublic())
-                    .build(new EcdsaSigner(Signature.getInstance(Signatures.ECDSA), keyPair.getPrivate()))
+                    .build(new EcdsaSigner(Signature.getInstance(SignatureProviders.ECDSA), keyPair.getPrivate()))
                     .getEncoded());
         } catch (GeneralSecurityException | IOException e) {
             throw new CryptoException("cannot create the CSR", e);

@@ -23,7 +23,7 @@ final class EcdsaSigner implements ContentSigner {
     /**
      * Creates a signer for the given private key.
      *
-     * @param signature an unused {@link Signatures#ECDSA} instance
+     * @param signature an unused {@link SignatureProviders#ECDSA} instance
      */
     EcdsaSigner(Signature signature, PrivateKey key) throws InvalidKeyException {
         this.signature = signature;

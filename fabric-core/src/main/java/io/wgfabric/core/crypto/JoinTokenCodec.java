@@ -57,7 +57,7 @@ public final class JoinTokenCodec {
                 .setExpectedAudience(JoinToken.AUDIENCE)
                 .setExpectedIssuer(cluster.text())
                 .setVerificationKey(verifyingKey)
-                .setJwsProviderContext(Signatures.joseContext())
+                .setJwsProviderContext(SignatureProviders.joseContext())
                 .setJwsAlgorithmConstraints(new AlgorithmConstraints(ConstraintType.PERMIT, AlgorithmIdentifiers.EDDSA))
                 .setRequireJwtId()
                 .setRequireExpirationTime()
@@ -72,7 +72,7 @@ public final class JoinTokenCodec {
         jws.setHeader("typ", JoinToken.TYPE);
         jws.setAlgorithmHeaderValue(AlgorithmIdentifiers.EDDSA);
         jws.setPayload(token.claims().toJson());
-        jws.setProviderContext(Signatures.joseContext());
+        jws.setProviderContext(SignatureProviders.joseContext());
         jws.setKey(signingKey);
         try {
             return jws.getCompactSerialization();

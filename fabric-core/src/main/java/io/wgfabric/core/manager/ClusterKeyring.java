@@ -15,7 +15,7 @@ import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.JoinTokenCodec;
 import io.wgfabric.core.crypto.KeyPairs;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
@@ -65,7 +65,7 @@ public final class ClusterKeyring {
     private final ClusterId cluster;
     private final Duration nodeCertLifetime;
     private final Supplier<FabricView> views;
-    private final Function<FabricView, Sealer> sealers;
+    private final Function<FabricView, SecretCipher> sealers;
     private volatile UnsealedKeys unsealed;
     private volatile TrustState trust;
 
@@ -73,7 +73,7 @@ public final class ClusterKeyring {
             ClusterId cluster,
             Duration nodeCertLifetime,
             Supplier<FabricView> views,
-            Function<FabricView, Sealer> sealers,
+            Function<FabricView, SecretCipher> sealers,
             TrustState trust,
             UnsealedKeys unsealed) {
         this.cluster = cluster;
@@ -86,7 +86,7 @@ public final class ClusterKeyring {
 
     /** Creates the bootstrap command for a new cluster, with newly generated keys. */
     public static BootstrapCluster bootstrap(
-            ClusterId cluster, List<Prefix> pools, Sealer sealer, Operator admin, Instant now) {
+            ClusterId cluster, List<Prefix> pools, SecretCipher sealer, Operator admin, Instant now) {
         KeyPair caPair = KeyPairs.generateP256();
         KeyPair tokenPair = KeyPairs.generateEd25519();
         KeyPair netmapPair = KeyPairs.generateEd25519();
@@ -102,7 +102,7 @@ public final class ClusterKeyring {
         return new BootstrapCluster(cluster, pools, Certificates.encode(ca.certificate()), secrets, publicKeys, admin);
     }
 
-    private static void seal(Map<String, Bytes> secrets, Sealer sealer, String name, KeyPair pair) {
+    private static void seal(Map<String, Bytes> secrets, SecretCipher sealer, String name, KeyPair pair) {
         byte[] encoded = pair.getPrivate().getEncoded();
         secrets.put(name, sealer.seal(name, encoded));
         Arrays.fill(encoded, (byte) 0);
@@ -113,7 +113,7 @@ public final class ClusterKeyring {
      *
      * @throws CryptoException if the sealing key is wrong or the cluster is not bootstrapped
      */
-    public static ClusterKeyring open(FabricView view, Sealer sealer) {
+    public static ClusterKeyring open(FabricView view, SecretCipher sealer) {
         return open(view, sealer, CertificateAuthority.NODE_CERT_LIFETIME);
     }
 
@@ -122,7 +122,7 @@ public final class ClusterKeyring {
      *
      * @param nodeCertLifetime the lifetime of node certificates
      */
-    public static ClusterKeyring open(FabricView view, Sealer sealer, Duration nodeCertLifetime) {
+    public static ClusterKeyring open(FabricView view, SecretCipher sealer, Duration nodeCertLifetime) {
         return tracking(() -> view, ignored -> sealer, nodeCertLifetime);
     }
 
@@ -133,9 +133,9 @@ public final class ClusterKeyring {
      * @param sealers returns the sealer for a view
      */
     public static ClusterKeyring tracking(
-            Supplier<FabricView> views, Function<FabricView, Sealer> sealers, Duration nodeCertLifetime) {
+            Supplier<FabricView> views, Function<FabricView, SecretCipher> sealers, Duration nodeCertLifetime) {
         FabricView view = views.get();
-        Sealer sealer = sealers.apply(view);
+        SecretCipher sealer = sealers.apply(view);
         Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"));
         TrustState trust = loadTrust(view);
         return new ClusterKeyring(
@@ -153,7 +153,7 @@ public final class ClusterKeyring {
     }
 
     private static UnsealedKeys unsealKeys(
-            ClusterId cluster, TrustState trust, Duration nodeCertLifetime, FabricView view, Sealer sealer) {
+            ClusterId cluster, TrustState trust, Duration nodeCertLifetime, FabricView view, SecretCipher sealer) {
         SigningKeyGenerations tokenKeys = view.signingKeyGenerations(SigningKeyType.TOKEN);
         SigningKeyGenerations netmapKeys = view.signingKeyGenerations(SigningKeyType.CONFIG);
         List<PublicKey> verifyingKeys = new ArrayList<>();
@@ -211,7 +211,7 @@ public final class ClusterKeyring {
                 .orElseThrow(() -> new CryptoException("public key '" + name + "' not found in the cluster state"));
     }
 
-    private static PrivateKey privateKey(FabricView view, Sealer sealer, String name, String algorithm) {
+    private static PrivateKey privateKey(FabricView view, SecretCipher sealer, String name, String algorithm) {
         Bytes sealed = view.sealedSecret(name)
                 .orElseThrow(() -> new CryptoException("secret '" + name + "' not found in the cluster state"));
         byte[] plaintext = sealer.unseal(name, sealed);

@@ -2,17 +2,17 @@ package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Submits the commands that {@link FailoverPlanner} plans, one plan at a time. */
 final class FailoverController {
     private final CommandSubmitter submitter;
-    private final PresenceTracker presence;
+    private final NodePresenceTracker presence;
     private CompletionStage<?> pending = CompletableFuture.completedFuture(null);
 
-    FailoverController(CommandSubmitter submitter, PresenceTracker presence) {
+    FailoverController(CommandSubmitter submitter, NodePresenceTracker presence) {
         this.submitter = submitter;
         this.presence = presence;
     }

@@ -6,7 +6,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.Topology;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.Heartbeat;
@@ -47,9 +47,9 @@ public final class FailoverPlanner {
     }
 
     private final FabricView view;
-    private final PresenceTracker presence;
+    private final NodePresenceTracker presence;
 
-    public FailoverPlanner(FabricView view, PresenceTracker presence) {
+    public FailoverPlanner(FabricView view, NodePresenceTracker presence) {
         this.view = view;
         this.presence = presence;
     }
@@ -159,7 +159,7 @@ public final class FailoverPlanner {
                 && presence.last(hub.id())
                         .filter(last -> !last.heartbeat().backend().equals(Heartbeat.NO_TUNNEL)
                                 && !last.since()
-                                        .plus(PresenceTracker.OFFLINE_AFTER)
+                                        .plus(NodePresenceTracker.OFFLINE_AFTER)
                                         .isAfter(last.at()))
                         .isPresent();
     }
@@ -186,7 +186,7 @@ public final class FailoverPlanner {
         return router.isDevice()
                 || presence.last(router.id())
                         .filter(last -> presence.silence(router.id())
-                                                .compareTo(PresenceTracker.FAILOVER_HEARTBEAT_INTERVAL.multipliedBy(2))
+                                                .compareTo(NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL.multipliedBy(2))
                                         < 0
                                 && !last.since().plus(SILENT_AFTER).isAfter(last.at()))
                         .isPresent();
@@ -230,7 +230,7 @@ public final class FailoverPlanner {
 
     private boolean isSilent(Node node) {
         return presence.silence(node.id())
-                        .compareTo(forwardingReport(node).isPresent() ? SILENT_AFTER : PresenceTracker.OFFLINE_AFTER)
+                        .compareTo(forwardingReport(node).isPresent() ? SILENT_AFTER : NodePresenceTracker.OFFLINE_AFTER)
                 >= 0;
     }
 
@@ -241,7 +241,7 @@ public final class FailoverPlanner {
                 .toList();
     }
 
-    private Optional<PresenceTracker.DeviceSession> liveSession(Node node) {
+    private Optional<NodePresenceTracker.DeviceSession> liveSession(Node node) {
         return node.isDevice() && node.isActive()
                 ? presence.deviceSession(node.id()).filter(session -> session.isLive(presence.now()))
                 : Optional.empty();

@@ -2,7 +2,7 @@ package io.wgfabric.core.manager;
 
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.RaiseLevel;
 import java.util.Objects;
@@ -24,7 +24,7 @@ final class FeatureLevelController {
         OptionalInt supported = view.managers().stream()
                 .map(Node::services)
                 .filter(Objects::nonNull)
-                .mapToInt(ManagerServices::maxFeatureLevel)
+                .mapToInt(ManagerEndpoints::maxFeatureLevel)
                 .min();
         if (supported.isPresent()
                 && supported.getAsInt() > level

@@ -7,7 +7,7 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.PresharedKeyState;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ final class KeyRotationScheduler {
      *
      * @param now the current time, on the same clock as the state's timestamps
      */
-    List<Node> due(FabricView view, PresenceTracker presence, Instant now) {
+    List<Node> due(FabricView view, NodePresenceTracker presence, Instant now) {
         Duration maxAge = view.cluster()
                 .map(Cluster::meshSettings)
                 .map(MeshSettings::rotateEvery)
@@ -73,7 +73,7 @@ final class KeyRotationScheduler {
                 .filter(node -> mayRetry(node, maxAge, generation, now))
                 .filter(node -> presence.hasTunnel(node.id()))
                 // An offline node cannot rotate; it becomes due when it returns.
-                .filter(node -> presence.status(node.id()) == PresenceTracker.Status.ONLINE)
+                .filter(node -> presence.status(node.id()) == NodePresenceTracker.Status.ONLINE)
                 .sorted(Comparator.comparing(Node::keysValidSince))
                 .limit(batchSize(active))
                 .toList();

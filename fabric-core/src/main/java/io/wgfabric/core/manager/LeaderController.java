@@ -5,7 +5,7 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import java.time.Duration;
 import java.time.InstantSource;
 
@@ -50,7 +50,7 @@ public final class LeaderController {
      * @param presence tracks node liveness; its clock measures elapsed time
      * @param clock the clock against which commands are evaluated
      */
-    public LeaderController(Fabric fabric, ReplicatedLog log, PresenceTracker presence, InstantSource clock) {
+    public LeaderController(Fabric fabric, ReplicatedLog log, NodePresenceTracker presence, InstantSource clock) {
         this.fabric = fabric;
         this.log = log;
         CommandSubmitter submitter = new CommandSubmitter(fabric, clock);

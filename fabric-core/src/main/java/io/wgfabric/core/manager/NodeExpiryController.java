@@ -4,7 +4,7 @@ import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.state.InternalCommand.EndQuarantine;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** Removes offline ephemeral nodes and expired devices, and ends expired quarantines. */
 final class NodeExpiryController {
     private final CommandSubmitter submitter;
-    private final PresenceTracker presence;
+    private final NodePresenceTracker presence;
 
     /** When each ephemeral node was last seen in quarantine, during which its heartbeats are deliberately ignored. */
     private final Map<NodeId, Instant> lastQuarantined = new HashMap<>();
@@ -30,7 +30,7 @@ final class NodeExpiryController {
     /** The start of this manager's current leadership, by the presence clock. */
     private @Nullable Instant leaderSince;
 
-    NodeExpiryController(CommandSubmitter submitter, PresenceTracker presence) {
+    NodeExpiryController(CommandSubmitter submitter, NodePresenceTracker presence) {
         this.submitter = submitter;
         this.presence = presence;
     }

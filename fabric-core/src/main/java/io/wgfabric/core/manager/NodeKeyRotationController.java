@@ -12,7 +12,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.netmap.SpokeNetmapFactory;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -29,7 +29,7 @@ final class NodeKeyRotationController {
     private static final Logger LOGGER = System.getLogger(NodeKeyRotationController.class.getName());
 
     private final CommandSubmitter submitter;
-    private final PresenceTracker presence;
+    private final NodePresenceTracker presence;
     private final KeyRotationScheduler scheduler = new KeyRotationScheduler();
     private final Map<NodeId, PhaseProgress> phases = new HashMap<>();
 
@@ -47,7 +47,7 @@ final class NodeKeyRotationController {
             Instant startedAt,
             @Nullable Instant convergedSince) {}
 
-    NodeKeyRotationController(CommandSubmitter submitter, PresenceTracker presence) {
+    NodeKeyRotationController(CommandSubmitter submitter, NodePresenceTracker presence) {
         this.submitter = submitter;
         this.presence = presence;
     }
@@ -87,7 +87,7 @@ final class NodeKeyRotationController {
         boolean converged = unconverged.stream().allMatch(this::isSkipped);
         Instant convergedSince = progress.convergedSince() == null ? now : progress.convergedSince();
         phases.put(node.id(), new PhaseProgress(rotation, progress.startedAt(), converged ? convergedSince : null));
-        boolean offline = presence.status(node.id()) == PresenceTracker.Status.OFFLINE;
+        boolean offline = presence.status(node.id()) == NodePresenceTracker.Status.OFFLINE;
         boolean timedOut = !now.isBefore(progress.startedAt().plus(PHASE_TIMEOUT));
         boolean drained = converged && !now.isBefore(convergedSince.plus(DRAIN_DELAY));
         if (timedOut

@@ -14,7 +14,7 @@ import io.wgfabric.api.security.PresharedKeyState;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.PresharedKeyDerivation;
 import io.wgfabric.core.crypto.PresharedKeyDerivation.PeerKey;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
 import io.wgfabric.core.state.PresharedKeyHandler;
@@ -74,10 +74,10 @@ public final class PresharedKeyIssuer {
         if (!enabled) {
             return new SetPresharedKeys(latest, 0, null);
         }
-        byte[] secret = Sealer.generateKey();
+        byte[] secret = SecretCipher.generateKey();
         byte[] sealingKeyBytes = sealingKey.apply(view).toArray();
         try {
-            Bytes sealed = new Sealer(sealingKeyBytes).seal(PresharedKeyHandler.secretName(latest + 1), secret);
+            Bytes sealed = new SecretCipher(sealingKeyBytes).seal(PresharedKeyHandler.secretName(latest + 1), secret);
             return new SetPresharedKeys(latest + 1, view.sealingKeyState().generation(), sealed);
         } finally {
             Arrays.fill(secret, (byte) 0);
@@ -117,7 +117,7 @@ public final class PresharedKeyIssuer {
         Map<Integer, byte[]> secrets = new TreeMap<>();
         byte[] sealingKeyBytes = sealingKey.apply(view).toArray();
         try {
-            Sealer sealer = new Sealer(sealingKeyBytes);
+            SecretCipher sealer = new SecretCipher(sealingKeyBytes);
             for (PeerPair pair : request.pairs()) {
                 String name = PresharedKeyHandler.secretName(pair.generation());
                 view.sealedSecret(name)

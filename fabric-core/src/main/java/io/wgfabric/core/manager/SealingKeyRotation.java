@@ -11,8 +11,8 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.SealingKeyState;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.ManagerKey;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.ManagerEncryptionKey;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RotateSealingKey;
 import java.util.Arrays;
@@ -72,10 +72,10 @@ public final class SealingKeyRotation {
                 .id();
         int generation = view.sealingKeyState().generation() + 1;
         byte[] oldKey = sealingKey.apply(view).toArray();
-        byte[] newKey = Sealer.generateKey();
+        byte[] newKey = SecretCipher.generateKey();
         try {
-            Sealer oldSealer = new Sealer(oldKey);
-            Sealer newSealer = new Sealer(newKey);
+            SecretCipher oldSealer = new SecretCipher(oldKey);
+            SecretCipher newSealer = new SecretCipher(newKey);
             TreeMap<String, Bytes> secrets = new TreeMap<>();
             view.sealedSecrets().forEach((name, ciphertext) -> {
                 byte[] secret = oldSealer.unseal(name, ciphertext);
@@ -87,7 +87,7 @@ public final class SealingKeyRotation {
                 Bytes key = node.services() == null ? null : node.services().key();
                 // If a manager has not published a key, the state machine rejects the command and names that manager.
                 if (key != null && node.isActive()) {
-                    wrapped.put(node.id(), ManagerKey.wrap(key, purpose(cluster, node.id(), generation), newKey));
+                    wrapped.put(node.id(), ManagerEncryptionKey.wrap(key, purpose(cluster, node.id(), generation), newKey));
                 }
             }
             return new RotateSealingKey(generation, secrets, wrapped);
@@ -108,7 +108,7 @@ public final class SealingKeyRotation {
      *
      * @throws CryptoException if it was wrapped for a different manager key
      */
-    public static byte @Nullable [] unwrap(FabricView view, NodeId self, ManagerKey key) {
+    public static byte @Nullable [] unwrap(FabricView view, NodeId self, ManagerEncryptionKey key) {
         Bytes wrapped = view.sealingKeyState().wrapped().get(self);
         if (wrapped == null || view.cluster().isEmpty()) {
             return null;
@@ -119,7 +119,7 @@ public final class SealingKeyRotation {
 
     /** Returns whether a key decrypts every secret in the given cluster state. */
     public static boolean unsealsAll(FabricView view, byte[] key) {
-        Sealer sealer = new Sealer(key);
+        SecretCipher sealer = new SecretCipher(key);
         try {
             view.sealedSecrets().forEach((name, ciphertext) -> Arrays.fill(sealer.unseal(name, ciphertext), (byte) 0));
             return true;

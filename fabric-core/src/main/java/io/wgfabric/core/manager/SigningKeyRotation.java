@@ -16,7 +16,7 @@ import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.KeyPairs;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
@@ -83,7 +83,7 @@ public final class SigningKeyRotation {
         byte[] sealingKeyBytes = sealingKey.apply(view).toArray();
         try {
             int sealingGeneration = view.sealingKeyState().generation();
-            Bytes sealed = new Sealer(sealingKeyBytes).seal(SigningKeyHandler.keyName(key, generation), secret);
+            Bytes sealed = new SecretCipher(sealingKeyBytes).seal(SigningKeyHandler.keyName(key, generation), secret);
             return switch (key) {
                 case TOKEN ->
                     new RotateSigningKey(

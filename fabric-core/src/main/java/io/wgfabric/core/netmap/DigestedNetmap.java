@@ -2,7 +2,7 @@ package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -90,7 +90,7 @@ public final class DigestedNetmap {
     }
 
     private static byte[] hash(Object value) {
-        return sha256().digest(RecordCodec.write(value));
+        return sha256().digest(JsonRecordCodec.write(value));
     }
 
     private static MessageDigest sha256() {

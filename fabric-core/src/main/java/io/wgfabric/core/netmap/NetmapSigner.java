@@ -2,7 +2,7 @@ package io.wgfabric.core.netmap;
 
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Signatures;
+import io.wgfabric.core.crypto.SignatureProviders;
 import io.wgfabric.core.crypto.TrustBundle;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -51,8 +51,8 @@ public final class NetmapSigner {
         jws.setCertificateChainHeaderValue(Stream.concat(Stream.of(signer), trustBundle.issuerChain(signer).stream())
                 .toArray(X509Certificate[]::new));
         header = jws.getHeaders().getEncodedHeader();
-        id = SignedDelta.thumbprint(signer);
-        deltaHeader = SignedDelta.header(id);
+        id = SignedNetmapDelta.thumbprint(signer);
+        deltaHeader = SignedNetmapDelta.header(id);
     }
 
     /** Returns the {@code x5t#S256} thumbprint of the signer's certificate. */
@@ -71,7 +71,7 @@ public final class NetmapSigner {
         byte[] payload = Json.mapper().writeValueAsString(netmap).getBytes(StandardCharsets.UTF_8);
         String input = header + "." + BASE64.encodeToString(payload);
         try {
-            Signature signature = Signatures.ed25519(input.length());
+            Signature signature = SignatureProviders.ed25519(input.length());
             signature.initSign(key);
             signature.update(input.getBytes(StandardCharsets.US_ASCII));
             return input + "." + BASE64.encodeToString(signature.sign());
@@ -80,8 +80,8 @@ public final class NetmapSigner {
         }
     }
 
-    public SignedDelta sign(NetmapDelta delta) {
+    public SignedNetmapDelta sign(NetmapDelta delta) {
         signatureCount.increment();
-        return SignedDelta.sign(Json.mapper().writeValueAsString(delta), deltaHeader, key);
+        return SignedNetmapDelta.sign(Json.mapper().writeValueAsString(delta), deltaHeader, key);
     }
 }

@@ -1,11 +1,11 @@
 package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Signatures;
+import io.wgfabric.core.crypto.SignatureProviders;
 import io.wgfabric.core.crypto.TrustBundle;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
@@ -106,13 +106,13 @@ public final class NetmapVerifier {
     /**
      * Verifies a delta and applies it to a verified netmap.
      *
-     * @param line the delta, as returned by {@link SignedDelta#line}
+     * @param line the delta, as returned by {@link SignedNetmapDelta#line}
      * @throws CryptoException if the delta fails verification or is not newer than the netmap
      * @throws NetmapGapException if the delta is authentic but does not apply to the netmap
      */
     public VerifiedNetmap applyDelta(VerifiedNetmap base, String line, int minSignerGeneration) {
         try {
-            SignedDelta signed = SignedDelta.parse(line);
+            SignedNetmapDelta signed = SignedNetmapDelta.parse(line);
             TrustBundle trusted = trustBundle.get();
             VerifiedChain cached = lastVerifiedChain;
             if (cached == null
@@ -129,7 +129,7 @@ public final class NetmapVerifier {
                         "netmap delta was altered or forged, or has a different signer: signature does not match "
                                 + base.signer());
             }
-            return applyVerified(base, RecordCodec.read(signed.payload(), NetmapDelta.class));
+            return applyVerified(base, JsonRecordCodec.read(signed.payload(), NetmapDelta.class));
         } catch (CryptoException | NetmapGapException e) {
             throw e;
         } catch (GeneralSecurityException | RuntimeException e) {
@@ -175,7 +175,7 @@ public final class NetmapVerifier {
         }
         try {
             JsonWebSignature jws = new EdDsaJws();
-            jws.setProviderContext(Signatures.joseContext(compact.length()));
+            jws.setProviderContext(SignatureProviders.joseContext(compact.length()));
             jws.setCompactSerialization(compact);
             if (!NetmapSigner.TYPE.equals(jws.getHeader("typ"))) {
                 throw new CryptoException("JWS is not a netmap: wrong 'typ' header");
@@ -191,7 +191,7 @@ public final class NetmapVerifier {
             if (!jws.verifySignature()) {
                 throw new CryptoException("netmap was altered or forged: invalid signature");
             }
-            Netmap netmap = RecordCodec.read(jws.getPayloadBytes(), Netmap.class);
+            Netmap netmap = JsonRecordCodec.read(jws.getPayloadBytes(), Netmap.class);
             if (!netmap.cluster().equals(cluster)) {
                 throw new CryptoException("netmap is for a different cluster: " + netmap.cluster());
             }

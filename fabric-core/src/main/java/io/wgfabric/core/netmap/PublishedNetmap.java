@@ -23,12 +23,12 @@ public final class PublishedNetmap {
      * A signed delta, ready to send.
      *
      * @param digest the digest of the resulting netmap
-     * @param text the {@link SignedDelta#line}
+     * @param text the {@link SignedNetmapDelta#line}
      * @param line the text and a newline in UTF-8; must not be modified
      */
     @SuppressWarnings("ArrayRecordComponent")
     public record PublishedDelta(Revision previous, Revision revision, Bytes digest, String text, byte[] line) {
-        static PublishedDelta of(NetmapDelta delta, SignedDelta signed) {
+        static PublishedDelta of(NetmapDelta delta, SignedNetmapDelta signed) {
             String text = signed.line();
             return new PublishedDelta(
                     delta.previous(),

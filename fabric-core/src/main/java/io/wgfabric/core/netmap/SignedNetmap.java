@@ -1,7 +1,7 @@
 package io.wgfabric.core.netmap;
 
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.crypto.CryptoException;
 import java.util.List;
 import tools.jackson.core.JacksonException;
@@ -10,7 +10,7 @@ import tools.jackson.core.JacksonException;
  * A netmap as sent and stored: a signed full netmap and subsequent deltas, all from one signer.
  *
  * @param base the compact JWS, including the signer's certificate
- * @param deltas each delta's {@link SignedDelta#line}, in order
+ * @param deltas each delta's {@link SignedNetmapDelta#line}, in order
  */
 public record SignedNetmap(String base, List<String> deltas) {
     public SignedNetmap {
@@ -37,7 +37,7 @@ public record SignedNetmap(String base, List<String> deltas) {
 
     private static StateVersion unverifiedVersion(String line) {
         try {
-            return RecordCodec.read(SignedDelta.parse(line).payload(), NetmapDelta.class)
+            return JsonRecordCodec.read(SignedNetmapDelta.parse(line).payload(), NetmapDelta.class)
                     .stateVersion();
         } catch (CryptoException | JacksonException e) {
             // Ignore a corrupt line.

@@ -17,7 +17,7 @@ public final class VerifiedNetmap {
     private final String header;
 
     VerifiedNetmap(DigestedNetmap digested, List<X509Certificate> chain, int generation) {
-        this(digested, chain, generation, SignedDelta.thumbprint(chain.get(0)));
+        this(digested, chain, generation, SignedNetmapDelta.thumbprint(chain.get(0)));
     }
 
     private VerifiedNetmap(DigestedNetmap digested, List<X509Certificate> chain, int generation, String signer) {
@@ -25,7 +25,7 @@ public final class VerifiedNetmap {
         this.chain = List.copyOf(chain);
         this.generation = generation;
         this.signer = signer;
-        header = SignedDelta.header(signer);
+        header = SignedNetmapDelta.header(signer);
     }
 
     VerifiedNetmap with(DigestedNetmap next) {

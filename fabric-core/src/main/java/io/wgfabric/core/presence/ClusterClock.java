@@ -1,6 +1,6 @@
 package io.wgfabric.core.presence;
 
-import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import java.lang.System.Logger;
@@ -175,7 +175,7 @@ public final class ClusterClock implements InstantSource {
         LogStatus status = this.status.get();
         offsets.keySet().retainAll(status.voters());
         if (status.connected().size() > 1) {
-            broadcast.accept(RecordCodec.write(
+            broadcast.accept(JsonRecordCodec.write(
                     new ClockMessage(wallClock.instant(), readClocks().hasQuorum() ? null : true)));
         }
         Duration skew = skew().orElse(Duration.ZERO);
@@ -205,11 +205,11 @@ public final class ClusterClock implements InstantSource {
             }
         }
         try {
-            ClockMessage message = RecordCodec.read(datagram, ClockMessage.class);
+            ClockMessage message = JsonRecordCodec.read(datagram, ClockMessage.class);
             Duration measured = Duration.between(monotonicClock.instant(), message.clock());
             offsets.merge(sender, measured, ClusterClock::mergeOffset);
             if (message.asks() != null) {
-                broadcast.accept(RecordCodec.write(new ClockMessage(wallClock.instant(), null)));
+                broadcast.accept(JsonRecordCodec.write(new ClockMessage(wallClock.instant(), null)));
             }
         } catch (JacksonException | ArithmeticException e) {
             LOGGER.log(Level.DEBUG, "Ignoring a malformed clock message from {0}: {1}", sender, e.getMessage());

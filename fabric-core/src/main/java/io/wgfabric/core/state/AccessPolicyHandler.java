@@ -18,7 +18,7 @@ final class AccessPolicyHandler {
 
     private AccessPolicyHandler() {}
 
-    static HandlerResult set(StateTransaction tx, SetPolicy command) {
+    static CommandHandlerResult set(StateTransaction tx, SetPolicy command) {
         Cluster cluster = tx.cluster;
         if (cluster == null) {
             throw new IllegalStateException(
@@ -27,7 +27,7 @@ final class AccessPolicyHandler {
         AccessPolicy policy = command.policy();
         Optional<Message> error = policy == null ? Optional.empty() : policy.validationError();
         if (error.isPresent()) {
-            return HandlerResult.rejected(SUBJECT, Reason.INVALID, error.get());
+            return CommandHandlerResult.rejected(SUBJECT, Reason.INVALID, error.get());
         }
         List<PolicyVersion> versions = new ArrayList<>(cluster.policyVersions());
         int number = versions.isEmpty() ? 1 : versions.get(versions.size() - 1).number() + 1;
@@ -37,7 +37,7 @@ final class AccessPolicyHandler {
         }
         tx.cluster = cluster.withPolicies(List.copyOf(versions));
         tx.events.add(new Event.PolicySet(number));
-        return HandlerResult.accepted(
+        return CommandHandlerResult.accepted(
                 SUBJECT,
                 "version %s, %s",
                 number,

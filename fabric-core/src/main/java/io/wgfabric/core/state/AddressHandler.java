@@ -43,7 +43,7 @@ final class AddressHandler {
 
     private AddressHandler() {}
 
-    static HandlerResult addPool(StateTransaction tx, AddPool command) {
+    static CommandHandlerResult addPool(StateTransaction tx, AddPool command) {
         Cluster cluster = tx.cluster;
         if (cluster == null) {
             throw new IllegalStateException(
@@ -52,7 +52,7 @@ final class AddressHandler {
         List<Prefix> pools = new ArrayList<>(cluster.pools());
         pools.add(command.pool());
         if (pools.size() > Limits.MAX_POOLS) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     command.pool(),
                     Reason.LIMIT_REACHED,
                     "the cluster has reached its limit of %s address pools",
@@ -60,11 +60,11 @@ final class AddressHandler {
         }
         Message error = validatePools(pools);
         if (error != null) {
-            return HandlerResult.rejected(command.pool(), Reason.INVALID, error);
+            return CommandHandlerResult.rejected(command.pool(), Reason.INVALID, error);
         }
         Prefix overlappingRoute = RoutingHandler.findOverlappingRoute(tx, command.pool());
         if (overlappingRoute != null) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     command.pool(),
                     Reason.ADDRESS_TAKEN,
                     "%s overlaps the approved subnet route %s",
@@ -74,7 +74,7 @@ final class AddressHandler {
         tx.cluster = cluster.withPools(List.copyOf(pools));
         tx.addresses = tx.addresses.withPool(command.pool());
         tx.events.add(new Event.PoolAdded(command.pool()));
-        return HandlerResult.accepted(command.pool(), "the cluster has %s pools", pools.size());
+        return CommandHandlerResult.accepted(command.pool(), "the cluster has %s pools", pools.size());
     }
 
     /** Returns an error message if the pools are invalid, otherwise null. */
@@ -116,13 +116,13 @@ final class AddressHandler {
         return null;
     }
 
-    static HandlerResult reserve(StateTransaction tx, ReserveAddress command) {
+    static CommandHandlerResult reserve(StateTransaction tx, ReserveAddress command) {
         Address address = command.address();
         NodeName name = command.name();
         AddressAllocator allocator = tx.addresses;
         Message error = allocator.checkAllocatable(address);
         if (error != null) {
-            return HandlerResult.rejected(address, Reason.INVALID, error);
+            return CommandHandlerResult.rejected(address, Reason.INVALID, error);
         }
         NodeName owner = allocator.reserved().get(address);
         if (owner != null && !owner.equals(name)) {
@@ -143,7 +143,7 @@ final class AddressHandler {
         }
         Address existing = allocator.reservedFor(name, address.isV4());
         if (existing != null && !existing.equals(address)) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     address,
                     Reason.ADDRESS_TAKEN,
                     "address %s is already reserved for node %s; release it first with 'fabric ipam release %s'",
@@ -152,7 +152,7 @@ final class AddressHandler {
                     existing);
         }
         if (owner == null && allocator.reserved().size() >= Limits.MAX_RESERVATIONS) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     address,
                     Reason.LIMIT_REACHED,
                     "the cluster has reached its limit of %s reserved addresses",
@@ -160,11 +160,11 @@ final class AddressHandler {
         }
         tx.addresses = allocator.reserve(address, name, tx.time);
         tx.events.add(new Event.AddressReserved(address, name));
-        return HandlerResult.accepted(address, "for node %s", name);
+        return CommandHandlerResult.accepted(address, "for node %s", name);
     }
 
-    private static HandlerResult addressTaken(Address address, String template, Object... arguments) {
-        return HandlerResult.rejected(address, Reason.ADDRESS_TAKEN, template, arguments);
+    private static CommandHandlerResult addressTaken(Address address, String template, Object... arguments) {
+        return CommandHandlerResult.rejected(address, Reason.ADDRESS_TAKEN, template, arguments);
     }
 
     private static Object nameOf(StateTransaction tx, NodeId holder) {
@@ -172,12 +172,12 @@ final class AddressHandler {
         return node == null ? holder : node.name();
     }
 
-    static HandlerResult release(StateTransaction tx, ReleaseAddress command) {
+    static CommandHandlerResult release(StateTransaction tx, ReleaseAddress command) {
         Address address = command.address();
         AddressAllocator allocator = tx.addresses;
         Message error = allocator.checkAllocatable(address);
         if (error != null) {
-            return HandlerResult.rejected(address, Reason.INVALID, error);
+            return CommandHandlerResult.rejected(address, Reason.INVALID, error);
         }
         NodeName owner = allocator.reserved().get(address);
         if (GatewaySettings.RESERVED_NAME.equals(owner) && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
@@ -187,7 +187,7 @@ final class AddressHandler {
         if (owner != null) {
             tx.addresses = allocator.unreserve(address);
             tx.events.add(new Event.AddressReleased(address));
-            return HandlerResult.accepted(address, "it was reserved for node %s", owner);
+            return CommandHandlerResult.accepted(address, "it was reserved for node %s", owner);
         }
         NodeId holder = allocator.leases().get(address);
         if (holder != null) {
@@ -201,7 +201,7 @@ final class AddressHandler {
         }
         AddressAllocator.AddressHold coolDown = allocator.activeHold(address, tx.time);
         if (coolDown == null) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     address,
                     Reason.ADDRESS_UNKNOWN,
                     "address %s is neither reserved nor in cool-down; see 'fabric ipam list'",
@@ -209,6 +209,6 @@ final class AddressHandler {
         }
         tx.addresses = allocator.endCoolDown(address);
         tx.events.add(new Event.AddressReleased(address));
-        return HandlerResult.accepted(address, "skipped the cool-down until %s", coolDown.until());
+        return CommandHandlerResult.accepted(address, "skipped the cool-down until %s", coolDown.until());
     }
 }

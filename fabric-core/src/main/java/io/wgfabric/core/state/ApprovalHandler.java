@@ -8,13 +8,13 @@ import io.wgfabric.api.node.Node;
 final class ApprovalHandler {
     private ApprovalHandler() {}
 
-    static HandlerResult approve(StateTransaction tx, ApproveNode command) {
+    static CommandHandlerResult approve(StateTransaction tx, ApproveNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeHandler.nodeNotFound(command.node());
         }
         if (!node.isPending()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
                     node.isQuarantined()
@@ -23,6 +23,6 @@ final class ApprovalHandler {
                     node.name());
         }
         tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, "approved", null, tx.actor));
-        return HandlerResult.accepted(node.id(), "name %s", node.name());
+        return CommandHandlerResult.accepted(node.id(), "name %s", node.name());
     }
 }

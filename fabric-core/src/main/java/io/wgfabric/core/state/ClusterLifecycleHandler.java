@@ -19,9 +19,9 @@ final class ClusterLifecycleHandler {
 
     private ClusterLifecycleHandler() {}
 
-    static HandlerResult bootstrap(StateTransaction tx, BootstrapCluster command) {
+    static CommandHandlerResult bootstrap(StateTransaction tx, BootstrapCluster command) {
         if (tx.cluster != null) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     command.cluster(),
                     Reason.ALREADY_BOOTSTRAPPED,
                     "cluster %s is already initialized; start it with 'fabric server run'",
@@ -29,7 +29,7 @@ final class ClusterLifecycleHandler {
         }
         Message error = AddressHandler.validatePools(command.pools());
         if (error != null) {
-            return HandlerResult.rejected(command.cluster(), Reason.INVALID, error);
+            return CommandHandlerResult.rejected(command.cluster(), Reason.INVALID, error);
         }
         tx.cluster = new Cluster(
                 command.cluster(),
@@ -43,17 +43,17 @@ final class ClusterLifecycleHandler {
         tx.operators = tx.operators.plus(command.admin().id(), command.admin());
         tx.addresses = AddressAllocator.of(command.pools());
         tx.events.add(new Event.ClusterBootstrapped(command.cluster()));
-        return HandlerResult.accepted(command.cluster(), "pools %s", command.pools());
+        return CommandHandlerResult.accepted(command.cluster(), "pools %s", command.pools());
     }
 
-    static HandlerResult recover(StateTransaction tx, RecoverCluster command) {
+    static CommandHandlerResult recover(StateTransaction tx, RecoverCluster command) {
         Cluster cluster = tx.cluster;
         if (cluster == null) {
             throw new IllegalStateException(
                     "cluster is not bootstrapped; the permission check should have rejected this command");
         }
         if (command.epoch() != cluster.epoch() + 1) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     command.survivor(),
                     Reason.INVALID,
                     "cannot advance the cluster from epoch %s to epoch %s",
@@ -65,7 +65,7 @@ final class ClusterLifecycleHandler {
         }
         Node survivor = tx.nodes().get(command.survivor());
         if (survivor != null && !(survivor.isManager() && survivor.isActive())) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     survivor.id(),
                     Reason.NODE_WRONG_STATE,
                     "node %s is not an active manager; run the recovery on an active manager",
@@ -82,7 +82,7 @@ final class ClusterLifecycleHandler {
         PresharedKeyHandler.deleteUnusedSecrets(tx);
         tx.cluster = cluster.withEpoch(command.epoch());
         tx.events.add(new Event.ClusterRecovered(command.epoch()));
-        return HandlerResult.accepted(
+        return CommandHandlerResult.accepted(
                 command.survivor(),
                 "epoch %s, removed managers %s: %s",
                 command.epoch(),

@@ -30,9 +30,9 @@ final class ClusterTimeHandler {
 
     private ClusterTimeHandler() {}
 
-    static HandlerResult set(StateTransaction tx, CommandEnvelope envelope) {
+    static CommandHandlerResult set(StateTransaction tx, CommandEnvelope envelope) {
         if (envelope.running() == null || envelope.time().equals(CommandEnvelope.UNKNOWN_TIME)) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     SUBJECT,
                     Reason.INVALID,
                     "this manager has not yet compared its clock with a majority of managers; retry shortly");
@@ -46,7 +46,7 @@ final class ClusterTimeHandler {
             clampOtherTimes(tx, now);
         }
         tx.events.add(new Event.TimeSet(before, now, List.copyOf(releasedEarly)));
-        return HandlerResult.accepted(
+        return CommandHandlerResult.accepted(
                 SUBJECT,
                 "from %s to %s%s",
                 before,

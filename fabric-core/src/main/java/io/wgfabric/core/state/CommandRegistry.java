@@ -257,12 +257,12 @@ public final class CommandRegistry {
      * are discarded.
      */
     private interface CommandHandler<C> {
-        HandlerResult handle(StateTransaction tx, CommandEnvelope envelope, C command);
+        CommandHandlerResult handle(StateTransaction tx, CommandEnvelope envelope, C command);
     }
 
     /** A command handler that needs only the command, not its metadata such as submitter and request ID. */
     private interface SimpleCommandHandler<C> {
-        HandlerResult handle(StateTransaction tx, C command);
+        CommandHandlerResult handle(StateTransaction tx, C command);
     }
 
     private record CommandDefinition<C extends Command>(
@@ -275,7 +275,7 @@ public final class CommandRegistry {
             return requirement.apply(type.cast(command));
         }
 
-        HandlerResult handle(StateTransaction tx, CommandEnvelope envelope) {
+        CommandHandlerResult handle(StateTransaction tx, CommandEnvelope envelope) {
             return handler.handle(tx, envelope, type.cast(envelope.command()));
         }
     }
@@ -308,7 +308,7 @@ public final class CommandRegistry {
         return definitionOf(command).requirementFor(command);
     }
 
-    static HandlerResult handle(StateTransaction tx, CommandEnvelope envelope) {
+    static CommandHandlerResult handle(StateTransaction tx, CommandEnvelope envelope) {
         return definitionOf(envelope.command()).handle(tx, envelope);
     }
 

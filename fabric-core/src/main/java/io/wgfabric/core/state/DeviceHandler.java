@@ -42,18 +42,18 @@ public final class DeviceHandler {
         return "device-key-" + device;
     }
 
-    static HandlerResult setGateways(StateTransaction tx, InternalCommand.SetGateways command) {
+    static CommandHandlerResult setGateways(StateTransaction tx, InternalCommand.SetGateways command) {
         Message error = validate(tx, command);
         if (error != null) {
-            return HandlerResult.rejected(SUBJECT, Reason.INVALID, error);
+            return CommandHandlerResult.rejected(SUBJECT, Reason.INVALID, error);
         }
         for (Prefix pool : command.pools()) {
-            HandlerResult result = AddressHandler.addPool(tx, new Command.AddPool(pool));
+            CommandHandlerResult result = AddressHandler.addPool(tx, new Command.AddPool(pool));
             if (result.isRejected()) {
                 return result;
             }
         }
-        HandlerResult rejection = storeSecret(tx, GATEWAY_KEY_NAME, command.secret(), command.sealing());
+        CommandHandlerResult rejection = storeSecret(tx, GATEWAY_KEY_NAME, command.secret(), command.sealing());
         rejection = rejection == null ? applyGatewaySettings(tx, command.shared()) : rejection;
         if (rejection != null) {
             return rejection;
@@ -65,12 +65,12 @@ public final class DeviceHandler {
             }
         }
         for (DeviceSpec device : command.devices()) {
-            HandlerResult result = add(tx, new InternalCommand.AddDevice(null, device, command.sealing()));
+            CommandHandlerResult result = add(tx, new InternalCommand.AddDevice(null, device, command.sealing()));
             if (result.isRejected()) {
                 return result;
             }
         }
-        return HandlerResult.accepted(
+        return CommandHandlerResult.accepted(
                 SUBJECT,
                 "%s at %s, key %s%s",
                 command.nodes(),
@@ -126,17 +126,17 @@ public final class DeviceHandler {
      * Stores an encrypted secret in the replicated state, if one is given. Returns a rejection if it could not be
      * unsealed later, otherwise null.
      */
-    private static @Nullable HandlerResult storeSecret(
+    private static @Nullable CommandHandlerResult storeSecret(
             StateTransaction tx, String name, @Nullable Bytes secret, int sealingGeneration) {
         if (secret == null) {
             return null;
         }
         if (sealingGeneration != tx.sealing.generation()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     name, Reason.SEALING_OUTDATED, "the sealing key was rotated concurrently; retry the request");
         }
         if (secret.length() == 0 || secret.length() > MAX_SEALED_BYTES) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     name, Reason.INVALID, "a sealed key must be 1 to %s bytes long", MAX_SEALED_BYTES);
         }
         tx.secrets = tx.secrets.plus(name, secret);
@@ -147,14 +147,14 @@ public final class DeviceHandler {
      * Stores the gateway settings and reserves their addresses. Returns a rejection if an address is unavailable,
      * otherwise null.
      */
-    private static @Nullable HandlerResult applyGatewaySettings(StateTransaction tx, GatewaySettings requested) {
+    private static @Nullable CommandHandlerResult applyGatewaySettings(StateTransaction tx, GatewaySettings requested) {
         GatewaySettings current = gatewaySettings(tx);
         List<Address> currentAddresses = current == null ? List.of() : current.addresses();
         List<Address> addresses = requested.addresses().isEmpty() ? currentAddresses : requested.addresses();
         if (addresses.isEmpty()) {
             Address unused = tx.addresses.nextUnused(tx.addresses.hasPool(true));
             if (unused == null) {
-                return HandlerResult.rejected(
+                return CommandHandlerResult.rejected(
                         SUBJECT,
                         Reason.POOL_EXHAUSTED,
                         "no address is free for the gateways; add a pool with 'fabric ipam add-pool CIDR'");
@@ -163,7 +163,7 @@ public final class DeviceHandler {
         }
         currentAddresses.forEach(address -> tx.addresses = tx.addresses.unreserve(address));
         for (Address address : addresses) {
-            HandlerResult result =
+            CommandHandlerResult result =
                     AddressHandler.reserve(tx, new Command.ReserveAddress(address, GatewaySettings.RESERVED_NAME));
             if (result.isRejected()) {
                 return result;
@@ -174,13 +174,13 @@ public final class DeviceHandler {
         return null;
     }
 
-    static HandlerResult add(StateTransaction tx, InternalCommand.AddDevice command) {
+    static CommandHandlerResult add(StateTransaction tx, InternalCommand.AddDevice command) {
         DeviceSpec device = command.device();
         NodeId id = device.id();
         NodeKeys keys = new NodeKeys(device.key(), device.key());
         Token token = command.token() == null ? null : tx.tokens.get(command.token());
         List<Address> addresses = new ArrayList<>(device.addresses());
-        HandlerResult rejection = Stream.<Supplier<@Nullable HandlerResult>>of(
+        CommandHandlerResult rejection = Stream.<Supplier<@Nullable CommandHandlerResult>>of(
                         () -> validateToken(tx, command),
                         () -> validate(tx, device),
                         () -> JoinHandler.validate(tx, id, device.name(), keys),
@@ -208,22 +208,22 @@ public final class DeviceHandler {
         Message detail = Message.of(
                 "name %s, addresses %s%s", device.name(), addresses, token == null ? "" : ", token " + token.id());
         if (device.routes().isEmpty()) {
-            return HandlerResult.accepted(id, detail);
+            return CommandHandlerResult.accepted(id, detail);
         }
-        HandlerResult routeResult =
+        CommandHandlerResult routeResult =
                 RoutingHandler.approve(tx, new Command.ApproveRoutes(id, device.routes(), device.sameSite()));
         return routeResult.isRejected()
                 ? routeResult
-                : HandlerResult.accepted(id, "%s, routes %s", detail, device.routes());
+                : CommandHandlerResult.accepted(id, "%s, routes %s", detail, device.routes());
     }
 
-    private static @Nullable HandlerResult validateToken(StateTransaction tx, InternalCommand.AddDevice command) {
+    private static @Nullable CommandHandlerResult validateToken(StateTransaction tx, InternalCommand.AddDevice command) {
         TokenId token = command.token();
         DeviceSpec device = command.device();
         boolean usesDefaults = device.routes().isEmpty() && device.addresses().isEmpty();
         if (tx.actor.kind() == Actor.Kind.TOKEN
                 && !(usesDefaults && token != null && token.text().equals(tx.actor.id()))) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     device.id(),
                     Reason.NOT_ALLOWED,
                     "a device that is added with a token cannot specify routes or addresses;"
@@ -232,22 +232,22 @@ public final class DeviceHandler {
         return token == null ? null : TokenHandler.validate(tx, token, Role.DEVICE);
     }
 
-    private static @Nullable HandlerResult validate(StateTransaction tx, DeviceSpec device) {
+    private static @Nullable CommandHandlerResult validate(StateTransaction tx, DeviceSpec device) {
         GatewaySettings settings = gatewaySettings(tx);
         if (settings == null || initialGateway(tx) == null) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     device.id(),
                     Reason.INVALID,
                     "the cluster has no gateway; set one with 'fabric device gateways NODE'");
         }
         if (settings.key().equals(device.key())) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     device.id(),
                     Reason.KEY_TAKEN,
                     "this public key belongs to the gateways; specify the device's own key");
         }
         if (countDevices(tx) >= Limits.MAX_DEVICES) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     device.id(),
                     Reason.LIMIT_REACHED,
                     "the cluster has reached its limit of %s devices",
@@ -257,15 +257,15 @@ public final class DeviceHandler {
         Message error = ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(Limits.MAX_DEVICE_TTL) > 0)
                 ? Message.of("a device's lifetime must be between 1 second and %s days", Limits.MAX_DEVICE_TTL.toDays())
                 : TokenHandler.validate(device.tags());
-        return error == null ? null : HandlerResult.rejected(device.id(), Reason.INVALID, error);
+        return error == null ? null : CommandHandlerResult.rejected(device.id(), Reason.INVALID, error);
     }
 
     /** Leases the addresses that a device already has. Returns a rejection if one is unavailable, otherwise null. */
-    private static @Nullable HandlerResult lease(StateTransaction tx, DeviceSpec device) {
+    private static @Nullable CommandHandlerResult lease(StateTransaction tx, DeviceSpec device) {
         for (Address address : device.addresses()) {
             Message error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
             if (error != null) {
-                return HandlerResult.rejected(device.id(), Reason.ADDRESS_TAKEN, "%s: %s", device.name(), error);
+                return CommandHandlerResult.rejected(device.id(), Reason.ADDRESS_TAKEN, "%s: %s", device.name(), error);
             }
             tx.addresses = tx.addresses.lease(address, device.id());
         }
@@ -288,10 +288,10 @@ public final class DeviceHandler {
                 .orElse(null);
     }
 
-    static HandlerResult move(StateTransaction tx, InternalCommand.MoveDevices command) {
+    static CommandHandlerResult move(StateTransaction tx, InternalCommand.MoveDevices command) {
         Node gateway = tx.nodes().get(command.gateway());
         if (gateway == null || !gateway.isActive() || !gateway.isGateway()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     command.gateway(), Reason.NODE_WRONG_STATE, "the node is not an active gateway");
         }
         for (NodeId id : command.devices()) {
@@ -300,6 +300,6 @@ public final class DeviceHandler {
                 tx.updateNode(device.withRouting(device.routing().withGateway(gateway.id())));
             }
         }
-        return HandlerResult.accepted(gateway.id(), "took over %s devices", command.devices().size());
+        return CommandHandlerResult.accepted(gateway.id(), "took over %s devices", command.devices().size());
     }
 }

@@ -20,7 +20,7 @@ final class DnsHandler {
 
     private DnsHandler() {}
 
-    static HandlerResult change(StateTransaction tx, ChangeDns command) {
+    static CommandHandlerResult change(StateTransaction tx, ChangeDns command) {
         Cluster cluster = tx.cluster;
         if (cluster == null) {
             throw new IllegalStateException(
@@ -29,18 +29,18 @@ final class DnsHandler {
         List<DnsRecord> records = new ArrayList<>(cluster.dns().records());
         for (NodeName name : command.remove()) {
             if (!records.removeIf(record -> record.name().equals(name))) {
-                return HandlerResult.rejected(
+                return CommandHandlerResult.rejected(
                         SUBJECT, Reason.INVALID, "DNS record %s not found; see 'fabric dns list'", name);
             }
         }
         for (DnsRecord record : command.add()) {
             NodeId holder = tx.ownerOf(record.name());
             if (holder != null) {
-                return HandlerResult.rejected(
+                return CommandHandlerResult.rejected(
                         SUBJECT, Reason.NAME_TAKEN, "the name %s belongs to node %s", record.name(), holder);
             }
             if (record.address() == null && tx.ownerOf(new NodeName(record.target())) == null) {
-                return HandlerResult.rejected(
+                return CommandHandlerResult.rejected(
                         SUBJECT,
                         Reason.NODE_UNKNOWN,
                         "no node named %s exists; see 'fabric node list'",
@@ -51,7 +51,7 @@ final class DnsHandler {
             }
         }
         if (records.size() > Limits.MAX_DNS_RECORDS) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     SUBJECT,
                     Reason.LIMIT_REACHED,
                     "the cluster has reached its limit of %s DNS records",
@@ -64,11 +64,11 @@ final class DnsHandler {
                     records,
                     cluster.dns().upstreams());
         } catch (IllegalArgumentException e) {
-            return HandlerResult.rejected(SUBJECT, Reason.INVALID, DnsSettings.INVALID_DOMAIN);
+            return CommandHandlerResult.rejected(SUBJECT, Reason.INVALID, DnsSettings.INVALID_DOMAIN);
         }
         tx.cluster = cluster.withDns(dns);
         tx.events.add(new Event.DnsChanged(dns));
-        return HandlerResult.accepted(
+        return CommandHandlerResult.accepted(
                 SUBJECT,
                 "added %s, removed %s%s",
                 command.add(),
@@ -76,12 +76,12 @@ final class DnsHandler {
                 command.domain() == null ? "" : ", domain " + command.domain());
     }
 
-    static HandlerResult setUpstream(StateTransaction tx, Command.SetUpstream command) {
+    static CommandHandlerResult setUpstream(StateTransaction tx, Command.SetUpstream command) {
         Cluster cluster = Objects.requireNonNull(
                 tx.cluster, "cluster is not bootstrapped; the permission check should have rejected this command");
         DnsSettings dns = cluster.dns().withUpstream(command.upstream());
         if (dns.upstreams().size() > Limits.MAX_DNS_UPSTREAMS) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     SUBJECT,
                     Reason.LIMIT_REACHED,
                     "the cluster has reached its limit of %s private domains; see 'fabric dns list'",
@@ -89,7 +89,7 @@ final class DnsHandler {
         }
         tx.cluster = cluster.withDns(dns);
         tx.events.add(new Event.DnsChanged(dns));
-        return HandlerResult.accepted(SUBJECT, "%s at %s", command.upstream().domain(), command.upstream().servers());
+        return CommandHandlerResult.accepted(SUBJECT, "%s at %s", command.upstream().domain(), command.upstream().servers());
     }
 
     /** Returns whether a custom record has this name, which makes it unavailable to nodes. */

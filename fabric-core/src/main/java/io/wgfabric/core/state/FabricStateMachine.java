@@ -63,7 +63,7 @@ public final class FabricStateMachine {
             return rejectWithoutRecording(state, Reason.TOO_MANY_REQUESTS, TOO_MANY_REQUESTS);
         }
         StateTransaction tx = new StateTransaction(state, state.revision().next(), time, envelope.actor());
-        HandlerResult result = PermissionChecker.check(tx, envelope.actor(), envelope.command());
+        CommandHandlerResult result = PermissionChecker.check(tx, envelope.actor(), envelope.command());
         if (!result.isRejected()) {
             result = CommandRegistry.handle(tx, envelope);
         }

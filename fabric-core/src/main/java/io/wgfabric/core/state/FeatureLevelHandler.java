@@ -4,7 +4,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,14 +16,14 @@ final class FeatureLevelHandler {
     private FeatureLevelHandler() {}
 
     /** Returns a rejection if the command requires a higher feature level than the cluster has, otherwise null. */
-    static @Nullable HandlerResult validate(StateTransaction tx, Object subject, Command command) {
+    static @Nullable CommandHandlerResult validate(StateTransaction tx, Object subject, Command command) {
         Cluster cluster = tx.cluster;
         int required = CommandRegistry.requiredFeatureLevel(command);
         if (cluster == null || required <= cluster.level()) {
             return null;
         }
         List<String> outdatedManagers = managersBelow(tx, required);
-        return HandlerResult.rejected(
+        return CommandHandlerResult.rejected(
                 subject,
                 Reason.LEVEL_TOO_LOW,
                 outdatedManagers.isEmpty()
@@ -42,12 +42,12 @@ final class FeatureLevelHandler {
     }
 
     /** Returns a rejection if a manager does not support the cluster's feature level, otherwise null. */
-    static @Nullable HandlerResult validate(StateTransaction tx, Object subject, @Nullable ManagerServices services) {
+    static @Nullable CommandHandlerResult validate(StateTransaction tx, Object subject, @Nullable ManagerEndpoints services) {
         Cluster cluster = tx.cluster;
         if (cluster == null || services == null || services.maxFeatureLevel() >= cluster.level()) {
             return null;
         }
-        return HandlerResult.rejected(
+        return CommandHandlerResult.rejected(
                 subject,
                 Reason.LEVEL_TOO_LOW,
                 "the cluster is at feature level %s, but this manager supports only up to level %s;"
@@ -56,17 +56,17 @@ final class FeatureLevelHandler {
                 services.maxFeatureLevel());
     }
 
-    static HandlerResult raise(StateTransaction tx, InternalCommand.RaiseLevel command) {
+    static CommandHandlerResult raise(StateTransaction tx, InternalCommand.RaiseLevel command) {
         Cluster cluster = tx.cluster;
         if (cluster == null || command.level() <= cluster.level()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     "level " + command.level(),
                     Reason.INVALID,
                     "the cluster is already at this feature level or a higher one");
         }
         List<String> outdatedManagers = managersBelow(tx, command.level());
         if (!outdatedManagers.isEmpty()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     "level " + command.level(),
                     Reason.LEVEL_TOO_LOW,
                     "upgrade the managers %s first",
@@ -74,7 +74,7 @@ final class FeatureLevelHandler {
         }
         tx.cluster = cluster.withLevel(command.level());
         tx.events.add(new Event.LevelRaised(command.level()));
-        return HandlerResult.accepted("level " + command.level(), "from level %s", cluster.level());
+        return CommandHandlerResult.accepted("level " + command.level(), "from level %s", cluster.level());
     }
 
     private static List<String> managersBelow(StateTransaction tx, int level) {

@@ -16,7 +16,7 @@ import io.wgfabric.api.node.DeviceSpec;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.security.Operator;
@@ -131,7 +131,7 @@ public sealed interface InternalCommand extends Command.Internal {
             @Nullable NodeName name,
             NodeKeys keys,
             NodeEndpoints endpoints,
-            @Nullable ManagerServices services)
+            @Nullable ManagerEndpoints services)
             implements InternalCommand {
         public JoinNode {
             Objects.requireNonNull(node);
@@ -150,7 +150,7 @@ public sealed interface InternalCommand extends Command.Internal {
 
     /** Updates the endpoints of a node and, for a manager, its service addresses. */
     record UpdateNode(
-            NodeId node, NodeEndpoints endpoints, @Nullable ManagerServices services) implements InternalCommand {
+            NodeId node, NodeEndpoints endpoints, @Nullable ManagerEndpoints services) implements InternalCommand {
         public UpdateNode {
             Objects.requireNonNull(node);
             Objects.requireNonNull(endpoints);
@@ -227,7 +227,7 @@ public sealed interface InternalCommand extends Command.Internal {
      *
      * @param generation the current generation plus one
      * @param secrets all secrets of the state by name, sealed with the new key
-     * @param wrapped the new key for each active manager, encrypted with its {@link ManagerServices#key}
+     * @param wrapped the new key for each active manager, encrypted with its {@link ManagerEndpoints#key}
      */
     record RotateSealingKey(int generation, SortedMap<String, Bytes> secrets, SortedMap<NodeId, Bytes> wrapped)
             implements InternalCommand {

@@ -27,14 +27,14 @@ import org.jspecify.annotations.Nullable;
 final class JoinHandler {
     private JoinHandler() {}
 
-    static HandlerResult join(StateTransaction tx, Actor actor, JoinNode command) {
-        HandlerResult rejection = validate(tx, actor, command);
+    static CommandHandlerResult join(StateTransaction tx, Actor actor, JoinNode command) {
+        CommandHandlerResult rejection = validate(tx, actor, command);
         if (rejection != null) {
             return rejection;
         }
         Token token = command.token() == null ? null : tx.tokens.get(command.token());
         List<Address> addresses = new ArrayList<>();
-        HandlerResult allocationFailure = allocateAddresses(tx, command.node(), command.name(), token, addresses);
+        CommandHandlerResult allocationFailure = allocateAddresses(tx, command.node(), command.name(), token, addresses);
         if (allocationFailure != null) {
             return allocationFailure;
         }
@@ -56,7 +56,7 @@ final class JoinHandler {
                 initialStatus(tx, token),
                 new Node.KeyState(PresharedKeyHandler.withActiveGeneration(tx, command.keys()), null, null),
                 new Node.Connectivity(command.endpoints(), command.services(), null)));
-        return HandlerResult.accepted(
+        return CommandHandlerResult.accepted(
                 command.node(),
                 "name %s, role %s, addresses %s%s%s",
                 name,
@@ -87,13 +87,13 @@ final class JoinHandler {
         return requestedName != null ? requestedName : new NodeName(node.text());
     }
 
-    private static @Nullable HandlerResult validate(StateTransaction tx, Actor actor, JoinNode command) {
+    private static @Nullable CommandHandlerResult validate(StateTransaction tx, Actor actor, JoinNode command) {
         if (command.token() == null) {
             // The cluster has no manager only before the first join and after a restore.
             boolean isFirstManager =
                     command.role() == Role.MGMT && tx.nodes().values().stream().noneMatch(Node::isManager);
             if (!isFirstManager || actor.kind() == Actor.Kind.TOKEN) {
-                return HandlerResult.rejected(
+                return CommandHandlerResult.rejected(
                         command.node(),
                         Reason.NOT_ALLOWED,
                         "a join token is required; create one with 'fabric token create'");
@@ -101,34 +101,34 @@ final class JoinHandler {
         } else {
             if (actor.kind() == Actor.Kind.TOKEN
                     && !actor.id().equals(command.token().text())) {
-                return HandlerResult.rejected(
+                return CommandHandlerResult.rejected(
                         command.node(),
                         Reason.NOT_ALLOWED,
                         "the token in the request differs from the token used to authenticate");
             }
-            HandlerResult tokenRejection = TokenHandler.validate(tx, command.token(), command.role());
+            CommandHandlerResult tokenRejection = TokenHandler.validate(tx, command.token(), command.role());
             if (tokenRejection != null) {
                 return tokenRejection;
             }
         }
         if ((command.role() == Role.MGMT) != (command.services() != null)) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     command.node(),
                     Reason.INVALID,
                     "service addresses are required for a manager and not allowed for other nodes");
         }
-        HandlerResult levelRejection = FeatureLevelHandler.validate(tx, command.node(), command.services());
+        CommandHandlerResult levelRejection = FeatureLevelHandler.validate(tx, command.node(), command.services());
         if (levelRejection != null) {
             return levelRejection;
         }
-        HandlerResult conflict =
+        CommandHandlerResult conflict =
                 validate(tx, command.node(), nameOrDefault(command.node(), command.name()), command.keys());
         if (conflict != null) {
             return conflict;
         }
         if (command.role() == Role.MGMT
                 && tx.nodes().values().stream().filter(Node::isManager).count() >= Limits.MAX_MANAGERS) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     command.node(),
                     Reason.LIMIT_REACHED,
                     "the cluster has reached its limit of %s managers; remove one first",
@@ -138,18 +138,18 @@ final class JoinHandler {
     }
 
     /** Returns a rejection if the ID, name or keys are unavailable or the node limit is reached, otherwise null. */
-    static @Nullable HandlerResult validate(StateTransaction tx, NodeId node, NodeName name, NodeKeys keys) {
+    static @Nullable CommandHandlerResult validate(StateTransaction tx, NodeId node, NodeName name, NodeKeys keys) {
         if (tx.nodes().containsKey(node)) {
-            return HandlerResult.rejected(node, Reason.NODE_EXISTS, "this node is already a member of the cluster");
+            return CommandHandlerResult.rejected(node, Reason.NODE_EXISTS, "this node is already a member of the cluster");
         }
-        HandlerResult nameRejection = NodeHandler.validateName(tx, node, name);
+        CommandHandlerResult nameRejection = NodeHandler.validateName(tx, node, name);
         if (nameRejection != null) {
             return nameRejection;
         }
         for (InterfaceSlot interfaceSlot : InterfaceSlot.values()) {
             NodeId holder = tx.ownerOf(keys.key(interfaceSlot));
             if (holder != null) {
-                return HandlerResult.rejected(
+                return CommandHandlerResult.rejected(
                         node,
                         Reason.KEY_TAKEN,
                         "this WireGuard key belongs to node %s; each node must generate its own keys",
@@ -157,14 +157,14 @@ final class JoinHandler {
             }
         }
         if (tx.nodes().size() >= Limits.MAX_NODES) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node, Reason.LIMIT_REACHED, "the cluster has reached its limit of %s nodes", Limits.MAX_NODES);
         }
         return null;
     }
 
     /** Allocates one address for each family that has a pool. Returns a rejection if that fails, otherwise null. */
-    static @Nullable HandlerResult allocateAddresses(
+    static @Nullable CommandHandlerResult allocateAddresses(
             StateTransaction tx,
             NodeId node,
             @Nullable NodeName requestedName,
@@ -179,7 +179,7 @@ final class JoinHandler {
             if (token != null && fixed != null && fixed.isV4() == v4) {
                 Message error = tx.addresses.checkAvailable(fixed, name, token.id(), tx.time);
                 if (error != null) {
-                    return HandlerResult.rejected(node, Reason.ADDRESS_TAKEN, error);
+                    return CommandHandlerResult.rejected(node, Reason.ADDRESS_TAKEN, error);
                 }
                 tx.addresses = tx.addresses.lease(fixed, node);
                 allocated.add(fixed);
@@ -230,9 +230,9 @@ final class JoinHandler {
                 .orElse(null);
     }
 
-    private static HandlerResult poolExhausted(StateTransaction tx, NodeId node, boolean v4) {
+    private static CommandHandlerResult poolExhausted(StateTransaction tx, NodeId node, boolean v4) {
         AddressAllocator.HoldExpiry nextExpiry = tx.addresses.earliestExpiry(v4);
-        return HandlerResult.rejected(
+        return CommandHandlerResult.rejected(
                 node,
                 Reason.POOL_EXHAUSTED,
                 "no %s address is free%s; add a pool with 'fabric ipam add-pool CIDR', or remove nodes",

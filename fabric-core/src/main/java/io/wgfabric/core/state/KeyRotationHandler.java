@@ -23,13 +23,13 @@ import org.jspecify.annotations.Nullable;
 final class KeyRotationHandler {
     private KeyRotationHandler() {}
 
-    static HandlerResult rotate(StateTransaction tx, RotateNodeKey command) {
+    static CommandHandlerResult rotate(StateTransaction tx, RotateNodeKey command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeHandler.nodeNotFound(command.node());
         }
         if (node.isDevice()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.INVALID,
                     "cannot rotate the key of device %s, which is in its configuration file;"
@@ -37,7 +37,7 @@ final class KeyRotationHandler {
                     node.name());
         }
         if (!node.isActive()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
                     node.isPending()
@@ -46,15 +46,15 @@ final class KeyRotationHandler {
                     node.name());
         }
         if (node.rotation() != null) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(), Reason.ROTATION_WRONG_PHASE, "node %s is already rotating its keys", node.name());
         }
         setPhase(tx, node, Phase.WAITING);
         resumeWaiting(tx);
-        return HandlerResult.accepted(node.id(), "rotation started");
+        return CommandHandlerResult.accepted(node.id(), "rotation started");
     }
 
-    static HandlerResult publish(StateTransaction tx, PublishKey command) {
+    static CommandHandlerResult publish(StateTransaction tx, PublishKey command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeHandler.nodeNotFound(command.node());
@@ -64,7 +64,7 @@ final class KeyRotationHandler {
             return wrongPhase(node, expectedPhase);
         }
         if (tx.ownerOf(command.key()) != null) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.KEY_TAKEN,
                     "this WireGuard key is already in use; each interface needs its own key");
@@ -79,10 +79,10 @@ final class KeyRotationHandler {
         setPhase(tx, rekeyed, command.plane() == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK);
         PresharedKeyHandler.deleteUnusedSecrets(tx);
         resumeWaiting(tx);
-        return HandlerResult.accepted(node.id(), "new key for interface %s: %s", command.plane(), command.key());
+        return CommandHandlerResult.accepted(node.id(), "new key for interface %s: %s", command.plane(), command.key());
     }
 
-    static HandlerResult advance(StateTransaction tx, AdvanceRotation command) {
+    static CommandHandlerResult advance(StateTransaction tx, AdvanceRotation command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeHandler.nodeNotFound(command.node());
@@ -97,7 +97,7 @@ final class KeyRotationHandler {
         }
         setPhase(tx, node, next);
         resumeWaiting(tx);
-        return HandlerResult.accepted(
+        return CommandHandlerResult.accepted(
                 node.id(),
                 command.abort() ? "aborted in phase %s%s" : "ended phase %s%s",
                 command.from(),
@@ -162,7 +162,7 @@ final class KeyRotationHandler {
                         : new KeyRotation(phase, current == null ? tx.time : current.began(), tx.revision)));
     }
 
-    private static HandlerResult wrongPhase(Node node, Phase expectedPhase) {
+    private static CommandHandlerResult wrongPhase(Node node, Phase expectedPhase) {
         KeyRotation rotation = node.rotation();
         Message message = rotation == null
                 ? Message.of("node %s is not rotating its keys; expected phase %s", node.name(), expectedPhase)
@@ -171,6 +171,6 @@ final class KeyRotationHandler {
                         node.name(),
                         rotation.phase(),
                         expectedPhase);
-        return HandlerResult.rejected(node.id(), Reason.ROTATION_WRONG_PHASE, message);
+        return CommandHandlerResult.rejected(node.id(), Reason.ROTATION_WRONG_PHASE, message);
     }
 }

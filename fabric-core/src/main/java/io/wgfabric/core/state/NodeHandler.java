@@ -21,30 +21,30 @@ import org.jspecify.annotations.Nullable;
 final class NodeHandler {
     private NodeHandler() {}
 
-    static HandlerResult nodeNotFound(NodeId node) {
-        return HandlerResult.rejected(node, Reason.NODE_UNKNOWN, "node %s not found; see 'fabric node list'", node);
+    static CommandHandlerResult nodeNotFound(NodeId node) {
+        return CommandHandlerResult.rejected(node, Reason.NODE_UNKNOWN, "node %s not found; see 'fabric node list'", node);
     }
 
-    static HandlerResult update(StateTransaction tx, UpdateNode command) {
+    static CommandHandlerResult update(StateTransaction tx, UpdateNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return nodeNotFound(command.node());
         }
         if (node.isManager() != (command.services() != null)) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.INVALID,
                     "service addresses are required for a manager and not allowed for other nodes");
         }
-        HandlerResult levelRejection = FeatureLevelHandler.validate(tx, node.id(), command.services());
+        CommandHandlerResult levelRejection = FeatureLevelHandler.validate(tx, node.id(), command.services());
         if (levelRejection != null) {
             return levelRejection;
         }
         tx.updateNode(node.withEndpoints(command.endpoints(), command.services()));
-        return HandlerResult.accepted(node.id(), "endpoints %s", command.endpoints().addresses());
+        return CommandHandlerResult.accepted(node.id(), "endpoints %s", command.endpoints().addresses());
     }
 
-    static HandlerResult remove(StateTransaction tx, RemoveNode command) {
+    static CommandHandlerResult remove(StateTransaction tx, RemoveNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return nodeNotFound(command.node());
@@ -61,27 +61,27 @@ final class NodeHandler {
         if (node.rotation() != null) {
             KeyRotationHandler.resumeWaiting(tx);
         }
-        return HandlerResult.accepted(node.id(), "name %s: %s", node.name(), command.reason());
+        return CommandHandlerResult.accepted(node.id(), "name %s: %s", node.name(), command.reason());
     }
 
     /**
      * Allows a node to renew a long-expired certificate, as if the certificate had just expired. This resets the start
      * time of the node's status.
      */
-    static HandlerResult renew(StateTransaction tx, RenewNode command) {
+    static CommandHandlerResult renew(StateTransaction tx, RenewNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return nodeNotFound(command.node());
         }
         if (node.isManager()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.INVALID,
                     "manager %s renews its own certificate; start it with 'fabric server run'",
                     node.name());
         }
         if (!node.isActive()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
                     node.isPending()
@@ -90,10 +90,10 @@ final class NodeHandler {
                     node.name());
         }
         tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, tx.render(Message.of("renewed")), null, tx.actor));
-        return HandlerResult.accepted(node.id(), "name %s", node.name());
+        return CommandHandlerResult.accepted(node.id(), "name %s", node.name());
     }
 
-    static HandlerResult rename(StateTransaction tx, RenameNode command) {
+    static CommandHandlerResult rename(StateTransaction tx, RenameNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return nodeNotFound(command.node());
@@ -101,16 +101,16 @@ final class NodeHandler {
         NodeName oldName = node.name();
         NodeName name = command.name();
         if (name.equals(oldName)) {
-            return HandlerResult.accepted(node.id(), "already named %s", name);
+            return CommandHandlerResult.accepted(node.id(), "already named %s", name);
         }
-        HandlerResult rejection = validateName(tx, node.id(), name);
+        CommandHandlerResult rejection = validateName(tx, node.id(), name);
         if (rejection != null) {
             return rejection;
         }
         for (boolean v4 : new boolean[] {true, false}) {
             Address reservedAddress = tx.addresses.reservedFor(name, v4);
             if (reservedAddress != null) {
-                return HandlerResult.rejected(
+                return CommandHandlerResult.rejected(
                         node.id(),
                         Reason.ADDRESS_TAKEN,
                         "address %s is reserved for the next node named %s;"
@@ -127,20 +127,20 @@ final class NodeHandler {
             }
         }
         tx.updateNode(node.withName(name));
-        return HandlerResult.accepted(node.id(), "from %s to %s", oldName, name);
+        return CommandHandlerResult.accepted(node.id(), "from %s to %s", oldName, name);
     }
 
     /** Returns a rejection if the node cannot use the given name, otherwise null. */
-    static @Nullable HandlerResult validateName(StateTransaction tx, NodeId node, NodeName name) {
+    static @Nullable CommandHandlerResult validateName(StateTransaction tx, NodeId node, NodeName name) {
         if (NodeId.isValid(name.text()) && !name.text().equals(node.text())) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node, Reason.INVALID, "the name %s has the format of a node ID; choose another", name);
         }
         if (name.equals(GatewaySettings.RESERVED_NAME) && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
-            return HandlerResult.rejected(node, Reason.NAME_TAKEN, "the name %s is reserved; choose another", name);
+            return CommandHandlerResult.rejected(node, Reason.NAME_TAKEN, "the name %s is reserved; choose another", name);
         }
         if (DnsHandler.hasRecord(tx, name)) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node,
                     Reason.NAME_TAKEN,
                     "the name %s is used by a DNS record; remove it first with 'fabric dns remove %s'",
@@ -150,7 +150,7 @@ final class NodeHandler {
         NodeId owner = tx.ownerOf(name);
         return owner == null || owner.equals(node)
                 ? null
-                : HandlerResult.rejected(
+                : CommandHandlerResult.rejected(
                         node,
                         Reason.NAME_TAKEN,
                         "the name %s belongs to node %s; choose another with --name, or remove that node first",
@@ -158,17 +158,17 @@ final class NodeHandler {
                         owner);
     }
 
-    static HandlerResult tag(StateTransaction tx, TagNode command) {
+    static CommandHandlerResult tag(StateTransaction tx, TagNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return nodeNotFound(command.node());
         }
         Message error = TokenHandler.validate(command.tags());
         if (error != null) {
-            return HandlerResult.rejected(node.id(), Reason.INVALID, error);
+            return CommandHandlerResult.rejected(node.id(), Reason.INVALID, error);
         }
         tx.updateNode(node.withTags(Collections.unmodifiableSortedSet(new TreeSet<>(command.tags()))));
-        return HandlerResult.accepted(node.id(), "tags changed from %s to %s", node.tags(), command.tags());
+        return CommandHandlerResult.accepted(node.id(), "tags changed from %s to %s", node.tags(), command.tags());
     }
 
     static boolean isLastActiveManager(StateTransaction tx, Node node) {
@@ -180,13 +180,13 @@ final class NodeHandler {
                         == 1;
     }
 
-    static HandlerResult lastManagerRejection(NodeId node, String action) {
-        return HandlerResult.rejected(
+    static CommandHandlerResult lastManagerRejection(NodeId node, String action) {
+        return CommandHandlerResult.rejected(
                 node, Reason.LAST_MANAGER, "the last manager cannot be %s; add another one first", action);
     }
 
-    static HandlerResult reasonTooLong(NodeId node) {
-        return HandlerResult.rejected(
+    static CommandHandlerResult reasonTooLong(NodeId node) {
+        return CommandHandlerResult.rejected(
                 node, Reason.INVALID, "the reason must be at most %s characters long", Limits.MAX_REASON_LENGTH);
     }
 }

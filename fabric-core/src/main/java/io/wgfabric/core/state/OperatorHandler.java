@@ -18,30 +18,30 @@ import java.util.Objects;
 final class OperatorHandler {
     private OperatorHandler() {}
 
-    static HandlerResult create(StateTransaction tx, CreateOperator command) {
+    static CommandHandlerResult create(StateTransaction tx, CreateOperator command) {
         Operator operator = command.operator();
         if (!operator.name().chars().allMatch(c -> c > ' ' && c < 0x7f)) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     operator.id(),
                     Reason.INVALID,
                     "an operator name must be 1 to %s printable characters without spaces",
                     Limits.MAX_TAG_LENGTH);
         }
         if (tx.operators.containsKey(operator.id())) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     operator.id(),
                     Reason.OPERATOR_EXISTS,
                     "this operator ID already exists; generate a new credential");
         }
         if (tx.operators.values().stream().anyMatch(other -> other.name().equals(operator.name()))) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     operator.id(),
                     Reason.OPERATOR_EXISTS,
                     "operator %s already exists; choose another name, or revoke that operator first",
                     operator.name());
         }
         if (tx.operators.size() >= Limits.MAX_OPERATORS) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     operator.id(),
                     Reason.LIMIT_REACHED,
                     "the cluster has reached its limit of %s operators; revoke one first",
@@ -49,22 +49,22 @@ final class OperatorHandler {
         }
         tx.operators = tx.operators.plus(operator.id(), operator);
         tx.events.add(new Event.OperatorCreated(operator.id()));
-        return HandlerResult.accepted(operator.id(), "name %s, role %s", operator.name(), operator.access().text());
+        return CommandHandlerResult.accepted(operator.id(), "name %s, role %s", operator.name(), operator.access().text());
     }
 
-    static HandlerResult setProvider(StateTransaction tx, Command.SetIdentityProvider command) {
+    static CommandHandlerResult setProvider(StateTransaction tx, Command.SetIdentityProvider command) {
         IdentityProvider provider = command.provider();
         tx.cluster = Objects.requireNonNull(tx.cluster).withProvider(provider);
         tx.events.add(new Event.IdentityProviderSet());
         return provider == null
-                ? HandlerResult.accepted("sign-in", "no provider")
-                : HandlerResult.accepted("sign-in", "%s, roles %s", provider.issuer(), provider.roles());
+                ? CommandHandlerResult.accepted("sign-in", "no provider")
+                : CommandHandlerResult.accepted("sign-in", "%s, roles %s", provider.issuer(), provider.roles());
     }
 
-    static HandlerResult revoke(StateTransaction tx, RevokeOperator command) {
+    static CommandHandlerResult revoke(StateTransaction tx, RevokeOperator command) {
         Operator operator = tx.operators.get(command.operator());
         if (operator == null) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     command.operator(),
                     Reason.OPERATOR_UNKNOWN,
                     "operator %s not found; see 'fabric operator list'",
@@ -76,7 +76,7 @@ final class OperatorHandler {
                                 .count()
                         == 1;
         if (lastAdmin) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     operator.id(),
                     Reason.LAST_ADMIN,
                     "%s is the last admin; create another one first: fabric operator create NAME --role admin",
@@ -84,6 +84,6 @@ final class OperatorHandler {
         }
         tx.operators = tx.operators.minus(operator.id());
         tx.events.add(new Event.OperatorRevoked(operator.id()));
-        return HandlerResult.accepted(operator.id(), "name %s, role %s", operator.name(), operator.access().text());
+        return CommandHandlerResult.accepted(operator.id(), "name %s, role %s", operator.name(), operator.access().text());
     }
 }

@@ -75,7 +75,7 @@ final class PermissionChecker {
 
     private PermissionChecker() {}
 
-    static HandlerResult check(StateTransaction tx, Actor actor, Command command) {
+    static CommandHandlerResult check(StateTransaction tx, Actor actor, Command command) {
         PermissionRequirement baseRequirement = CommandRegistry.requirement(command);
         boolean admitsManager =
                 FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION) && admitsManager(tx, command);
@@ -86,14 +86,14 @@ final class PermissionChecker {
                 : allowsManagers ? baseRequirement.allowingManagers() : baseRequirement;
         boolean bootstrap = command instanceof InternalCommand.BootstrapCluster;
         if (tx.cluster == null && !bootstrap) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     requirement.subject(), Reason.NOT_BOOTSTRAPPED, "there is no cluster yet: fabric server init");
         }
         if (isAllowed(tx, actor, requirement)) {
-            HandlerResult levelRejection = FeatureLevelHandler.validate(tx, requirement.subject(), command);
-            return levelRejection == null ? HandlerResult.accepted(requirement.subject(), "") : levelRejection;
+            CommandHandlerResult levelRejection = FeatureLevelHandler.validate(tx, requirement.subject(), command);
+            return levelRejection == null ? CommandHandlerResult.accepted(requirement.subject(), "") : levelRejection;
         }
-        return HandlerResult.rejected(
+        return CommandHandlerResult.rejected(
                 requirement.subject(),
                 Reason.NOT_ALLOWED,
                 admitsManager
@@ -101,9 +101,9 @@ final class PermissionChecker {
                         : "permission denied: this credential is not allowed to perform this operation");
     }
 
-    static HandlerResult recordRejection(StateTransaction tx, InternalCommand.RecordRefusal command) {
+    static CommandHandlerResult recordRejection(StateTransaction tx, InternalCommand.RecordRefusal command) {
         tx.events.add(new Event.RefusalRecorded());
-        return HandlerResult.accepted(
+        return CommandHandlerResult.accepted(
                 command.subject(), "rejected %s times: %s", command.count(), command.reason().slug());
     }
 

@@ -28,7 +28,7 @@ public final class PresharedKeyHandler {
         return PREFIX + generation;
     }
 
-    static HandlerResult set(StateTransaction tx, SetPresharedKeys command) {
+    static CommandHandlerResult set(StateTransaction tx, SetPresharedKeys command) {
         String subject = "pre-shared keys";
         Cluster cluster = tx.cluster;
         if (cluster == null) {
@@ -40,11 +40,11 @@ public final class PresharedKeyHandler {
         boolean enable = secret != null;
         if (enable == current.on()) {
             tx.events.add(new Event.PresharedKeysSet(current));
-            return HandlerResult.accepted(subject, enable ? "already enabled" : "already disabled");
+            return CommandHandlerResult.accepted(subject, enable ? "already enabled" : "already disabled");
         }
         int expectedGeneration = enable ? current.generation() + 1 : current.generation();
         if (command.generation() != expectedGeneration) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     subject,
                     Reason.SEALING_OUTDATED,
                     "the pre-shared keys were changed concurrently and are at generation %s; retry the request",
@@ -52,13 +52,13 @@ public final class PresharedKeyHandler {
         }
         if (secret != null) {
             if (command.sealing() != tx.sealing.generation()) {
-                return HandlerResult.rejected(
+                return CommandHandlerResult.rejected(
                         subject,
                         Reason.SEALING_OUTDATED,
                         "the sealing key was rotated concurrently; retry the request");
             }
             if (secret.length() == 0 || secret.length() > MAX_BYTES) {
-                return HandlerResult.rejected(
+                return CommandHandlerResult.rejected(
                         subject, Reason.INVALID, "a secret must be 1 to %s bytes long", MAX_BYTES);
             }
             tx.secrets = tx.secrets.plus(secretName(expectedGeneration), secret);
@@ -67,7 +67,7 @@ public final class PresharedKeyHandler {
         tx.cluster = cluster.withPresharedKeys(newState);
         deleteUnusedSecrets(tx);
         tx.events.add(new Event.PresharedKeysSet(newState));
-        return HandlerResult.accepted(subject, enable ? "on, generation %s" : "off", expectedGeneration);
+        return CommandHandlerResult.accepted(subject, enable ? "on, generation %s" : "off", expectedGeneration);
     }
 
     /**

@@ -23,7 +23,7 @@ final class QuarantineHandler {
 
     private QuarantineHandler() {}
 
-    static HandlerResult quarantine(StateTransaction tx, QuarantineNode command) {
+    static CommandHandlerResult quarantine(StateTransaction tx, QuarantineNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeHandler.nodeNotFound(command.node());
@@ -34,21 +34,21 @@ final class QuarantineHandler {
         Duration period = command.period();
         if (period != null
                 && (period.compareTo(MIN_DURATION) < 0 || period.compareTo(Limits.MAX_QUARANTINE_DURATION) > 0)) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.INVALID,
                     "the quarantine duration must be between 1 second and %s days",
                     Limits.MAX_QUARANTINE_DURATION.toDays());
         }
         if (node.isPending()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
                     "node %s is pending approval and cannot be quarantined; remove it instead",
                     node.name());
         }
         if (node.isQuarantined() && node.status().until() == null) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
                     "node %s is already quarantined: %s",
@@ -64,8 +64,8 @@ final class QuarantineHandler {
             KeyRotationHandler.resumeWaiting(tx);
         }
         return until == null
-                ? HandlerResult.accepted(node.id(), "%s", command.reason())
-                : HandlerResult.accepted(node.id(), "%s; until %s", command.reason(), until);
+                ? CommandHandlerResult.accepted(node.id(), "%s", command.reason())
+                : CommandHandlerResult.accepted(node.id(), "%s; until %s", command.reason(), until);
     }
 
     /**
@@ -103,13 +103,13 @@ final class QuarantineHandler {
         RoutingHandler.failOverRoutes(tx, node);
     }
 
-    static HandlerResult release(StateTransaction tx, ReleaseNode command) {
+    static CommandHandlerResult release(StateTransaction tx, ReleaseNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeHandler.nodeNotFound(command.node());
         }
         if (!node.isQuarantined()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
                     node.isPending()
@@ -118,10 +118,10 @@ final class QuarantineHandler {
                     node.name());
         }
         activate(tx, node, "released");
-        return HandlerResult.accepted(node.id(), "");
+        return CommandHandlerResult.accepted(node.id(), "");
     }
 
-    static HandlerResult expire(StateTransaction tx, EndQuarantine command) {
+    static CommandHandlerResult expire(StateTransaction tx, EndQuarantine command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeHandler.nodeNotFound(command.node());
@@ -129,7 +129,7 @@ final class QuarantineHandler {
         if (!node.isQuarantined()
                 || !command.until().equals(node.status().until())
                 || tx.time.isBefore(command.until())) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
                     "node %s has no quarantine that expired at %s",
@@ -137,7 +137,7 @@ final class QuarantineHandler {
                     command.until());
         }
         activate(tx, node, tx.render(EXPIRED_CAUSE));
-        return HandlerResult.accepted(node.id(), "quarantined for: %s", node.status().cause());
+        return CommandHandlerResult.accepted(node.id(), "quarantined for: %s", node.status().cause());
     }
 
     /** Returns whether the node's status records an expired quarantine, in the wording of any feature level. */

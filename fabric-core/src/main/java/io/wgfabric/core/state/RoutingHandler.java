@@ -36,7 +36,7 @@ final class RoutingHandler {
 
     private RoutingHandler() {}
 
-    static HandlerResult setMeshSettings(StateTransaction tx, SetMeshPolicy command) {
+    static CommandHandlerResult setMeshSettings(StateTransaction tx, SetMeshPolicy command) {
         Cluster cluster = tx.cluster;
         if (cluster == null) {
             throw new IllegalStateException(
@@ -44,7 +44,7 @@ final class RoutingHandler {
         }
         boolean hubTopology = command.policy().topology() == Topology.HUB;
         if (hubTopology && tx.nodes().values().stream().noneMatch(RoutingHandler::isHub)) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     "mesh",
                     Reason.INVALID,
                     "the hub topology requires a hub; make a reachable node a hub with 'fabric node hub'");
@@ -52,7 +52,7 @@ final class RoutingHandler {
         if (!hubTopology
                 && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.TENANTS)
                 && TenantHandler.hasAnyTenant(cluster)) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     "mesh",
                     Reason.INVALID,
                     "the mesh topology would make tenants visible to each other;"
@@ -60,7 +60,7 @@ final class RoutingHandler {
         }
         tx.cluster = cluster.withMeshSettings(command.policy());
         tx.events.add(new Event.MeshPolicySet(command.policy()));
-        return HandlerResult.accepted(
+        return CommandHandlerResult.accepted(
                 "mesh",
                 "topology %s, keys rotated %s",
                 command.policy().topology().text(),
@@ -69,13 +69,13 @@ final class RoutingHandler {
                         : "every " + command.policy().rotateEvery().toSeconds() + " s");
     }
 
-    static HandlerResult setHub(StateTransaction tx, SetHub command) {
+    static CommandHandlerResult setHub(StateTransaction tx, SetHub command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeHandler.nodeNotFound(command.node());
         }
         if (command.hub() && node.endpoints().addresses().isEmpty()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.INVALID,
                     "node %s cannot be a hub because it advertises no endpoint",
@@ -84,7 +84,7 @@ final class RoutingHandler {
         if (command.hub()
                 && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
                 && !consentsToHubRole(tx, node, node.routing())) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     node.id(),
                     Reason.INVALID,
                     "node %s has not offered to be a hub; run 'fabric peer advertise-routes hub' on that node",
@@ -94,24 +94,24 @@ final class RoutingHandler {
             return lastHubRejection(node);
         }
         tx.updateNode(node.withRouting(node.routing().withHub(command.hub())));
-        return HandlerResult.accepted(node.id(), command.hub() ? "hub role enabled" : "hub role disabled");
+        return CommandHandlerResult.accepted(node.id(), command.hub() ? "hub role enabled" : "hub role disabled");
     }
 
-    static HandlerResult bypass(StateTransaction tx, InternalCommand.BypassHub command) {
+    static CommandHandlerResult bypass(StateTransaction tx, InternalCommand.BypassHub command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeHandler.nodeNotFound(command.node());
         }
         tx.updateNode(node.withRouting(node.routing().withBypassed(command.bypassed())));
-        return HandlerResult.accepted(
+        return CommandHandlerResult.accepted(
                 node.id(),
                 command.bypassed()
                         ? "the hub's agent is unresponsive, so spokes use other hubs"
                         : "spokes can use the hub again");
     }
 
-    private static HandlerResult lastHubRejection(Node node) {
-        return HandlerResult.rejected(
+    private static CommandHandlerResult lastHubRejection(Node node) {
+        return CommandHandlerResult.rejected(
                 node.id(),
                 Reason.INVALID,
                 "node %s is the last hub, and the hub topology requires one; add another hub first",
@@ -143,14 +143,14 @@ final class RoutingHandler {
         return node.isActive() && node.isHub();
     }
 
-    static HandlerResult advertise(StateTransaction tx, OfferRoutes command) {
+    static CommandHandlerResult advertise(StateTransaction tx, OfferRoutes command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeHandler.nodeNotFound(command.node());
         }
         Message error = validateRoutes(tx, command.networks());
         if (error != null) {
-            return HandlerResult.rejected(node.id(), Reason.INVALID, error);
+            return CommandHandlerResult.rejected(node.id(), Reason.INVALID, error);
         }
         NodeRouting routing = node.routing().withAdvertised(command.networks());
         boolean withdrewConsent = consentsToHubRole(tx, node, node.routing()) && !consentsToHubRole(tx, node, routing);
@@ -158,7 +158,7 @@ final class RoutingHandler {
             return lastHubRejection(node);
         }
         tx.updateNode(node.withRouting(withdrewConsent ? routing.withHub(false) : routing));
-        return HandlerResult.accepted(node.id(), "advertises %s", command.networks());
+        return CommandHandlerResult.accepted(node.id(), "advertises %s", command.networks());
     }
 
     private static @Nullable Message validateRoutes(StateTransaction tx, List<Prefix> networks) {
@@ -190,13 +190,13 @@ final class RoutingHandler {
         return null;
     }
 
-    static HandlerResult approve(StateTransaction tx, ApproveRoutes command) {
+    static CommandHandlerResult approve(StateTransaction tx, ApproveRoutes command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return NodeHandler.nodeNotFound(command.node());
         }
         if (new TreeSet<>(command.networks()).size() < command.networks().size()) {
-            return HandlerResult.rejected(node.id(), Reason.INVALID, "the list of routes contains a duplicate");
+            return CommandHandlerResult.rejected(node.id(), Reason.INVALID, "the list of routes contains a duplicate");
         }
         if (node.isDevice()) {
             // A device cannot advertise routes, so the operator's approval also advertises them.
@@ -204,7 +204,7 @@ final class RoutingHandler {
                     ? Message.of("a device cannot be an exit node, because it runs no agent")
                     : validateRoutes(tx, command.networks());
             if (error != null) {
-                return HandlerResult.rejected(node.id(), Reason.INVALID, error);
+                return CommandHandlerResult.rejected(node.id(), Reason.INVALID, error);
             }
             node = node.withRouting(node.routing().withAdvertised(command.networks()));
         }
@@ -212,7 +212,7 @@ final class RoutingHandler {
         for (Prefix network : command.networks()) {
             if (FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
                     && pools(tx).contains(network)) {
-                return HandlerResult.rejected(
+                return CommandHandlerResult.rejected(
                         node.id(),
                         Reason.INVALID,
                         "%s is an address pool of the cluster, not a subnet route;"
@@ -222,7 +222,7 @@ final class RoutingHandler {
                         node.name());
             }
             if (!node.routing().offered().contains(network)) {
-                return HandlerResult.rejected(
+                return CommandHandlerResult.rejected(
                         node.id(),
                         Reason.INVALID,
                         "node %s does not advertise %s; it advertises %s",
@@ -239,7 +239,7 @@ final class RoutingHandler {
                         ? null
                         : checkOverlap(tx, network, other);
                 if (overlap != null) {
-                    return HandlerResult.rejected(node.id(), Reason.ADDRESS_TAKEN, overlap);
+                    return CommandHandlerResult.rejected(node.id(), Reason.ADDRESS_TAKEN, overlap);
                 }
                 if (other.routing().activeRoutes().contains(network)) {
                     standby.add(network);
@@ -251,7 +251,7 @@ final class RoutingHandler {
             routing = routing.withActiveRoute(network, false);
         }
         tx.updateNode(node.withRouting(routing));
-        return HandlerResult.accepted(node.id(), "routes %s", command.networks());
+        return CommandHandlerResult.accepted(node.id(), "routes %s", command.networks());
     }
 
     /** Returns an error message if a route conflicts with another node's approved routes, otherwise null. */
@@ -290,14 +290,14 @@ final class RoutingHandler {
         }
     }
 
-    static HandlerResult activateRouter(StateTransaction tx, InternalCommand.UseRouter command) {
+    static CommandHandlerResult activateRouter(StateTransaction tx, InternalCommand.UseRouter command) {
         Node node = tx.nodes().get(command.node());
         Prefix network = command.network();
         if (node == null
                 || !node.isActive()
                 || network.length() == 0
                 || !node.routing().approved().contains(network)) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     command.node(), Reason.NODE_WRONG_STATE, "the node is not a standby router for %s", network);
         }
         for (Node router : tx.nodes().values()) {
@@ -306,7 +306,7 @@ final class RoutingHandler {
                         router.routing().withActiveRoute(network, router.id().equals(node.id()))));
             }
         }
-        return HandlerResult.accepted(node.id(), "active router for %s", network);
+        return CommandHandlerResult.accepted(node.id(), "active router for %s", network);
     }
 
     /** Returns an approved subnet route that overlaps the given pool, or null if there is none. */

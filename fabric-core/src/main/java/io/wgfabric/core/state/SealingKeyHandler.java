@@ -22,11 +22,11 @@ final class SealingKeyHandler {
 
     private SealingKeyHandler() {}
 
-    static HandlerResult rotate(StateTransaction tx, RotateSealingKey command) {
+    static CommandHandlerResult rotate(StateTransaction tx, RotateSealingKey command) {
         String subject = "generation " + command.generation();
         int nextGeneration = tx.sealing.generation() + 1;
         if (command.generation() != nextGeneration) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     subject,
                     Reason.SEALING_OUTDATED,
                     "the sealing key was rotated concurrently and is at generation %s; retry the request",
@@ -35,7 +35,7 @@ final class SealingKeyHandler {
         if (!command.secrets().keySet().equals(tx.secrets.keySet())
                 || !haveValidLengths(command.secrets().values())
                 || !haveValidLengths(command.wrapped().values())) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     subject,
                     Reason.INVALID,
                     "a sealing key rotation must re-encrypt exactly the cluster's current secrets");
@@ -48,7 +48,7 @@ final class SealingKeyHandler {
         }
         for (Node manager : managers.values()) {
             if (manager.services() == null || manager.services().key() == null) {
-                return HandlerResult.rejected(
+                return CommandHandlerResult.rejected(
                         subject,
                         Reason.SEALING_OUTDATED,
                         "manager %s has not published a key for receiving the sealing key; upgrade it to this version",
@@ -56,7 +56,7 @@ final class SealingKeyHandler {
             }
         }
         if (!command.wrapped().keySet().equals(managers.keySet())) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     subject,
                     Reason.SEALING_OUTDATED,
                     "the set of managers changed during the rotation; retry the request");
@@ -64,7 +64,7 @@ final class SealingKeyHandler {
         tx.secrets = TreePMap.from(command.secrets());
         tx.sealing = new SealingKeyState(nextGeneration, TreePMap.from(command.wrapped()));
         tx.events.add(new Event.SealingKeyRotated(nextGeneration));
-        return HandlerResult.accepted(subject, "for %s managers", managers.size());
+        return CommandHandlerResult.accepted(subject, "for %s managers", managers.size());
     }
 
     /** Returns whether all values are non-null and of a valid length. A decoded command can contain null values. */

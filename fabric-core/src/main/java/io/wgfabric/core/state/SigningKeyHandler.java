@@ -43,11 +43,11 @@ public final class SigningKeyHandler {
         return key.text() + " key " + generation;
     }
 
-    static HandlerResult rotate(StateTransaction tx, RotateSigningKey command) {
+    static CommandHandlerResult rotate(StateTransaction tx, RotateSigningKey command) {
         String subject = subject(command.key(), command.generation());
         SigningKeyGenerations generations = generationsOf(tx, command.key());
         if (!generations.isStable()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     subject,
                     Reason.SIGNING_KEY_OUTDATED,
                     "the rotation from key %s is still in progress;"
@@ -59,17 +59,17 @@ public final class SigningKeyHandler {
             return outdated(subject, generations);
         }
         if (!hasNoConflictingRotation(tx, command.key())) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     subject,
                     Reason.SIGNING_KEY_OUTDATED,
                     "the CA and the netmap signing key cannot be rotated at the same time; see 'fabric key list'");
         }
         if (command.sealing() != tx.sealing.generation()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     subject, Reason.SEALING_OUTDATED, "the sealing key was rotated concurrently; retry the request");
         }
         if (!hasValidLength(command.secret()) || !hasValidLength(command.publicKey())) {
-            return HandlerResult.rejected(subject, Reason.INVALID, "a key must be 1 to %s bytes long", MAX_BYTES);
+            return CommandHandlerResult.rejected(subject, Reason.INVALID, "a key must be 1 to %s bytes long", MAX_BYTES);
         }
         boolean isCa = command.key() == SigningKeyType.AUTHORITY;
         Bytes cross = command.cross();
@@ -77,7 +77,7 @@ public final class SigningKeyHandler {
         if (isCa
                 ? !hasValidLength(cross) || !hasValidLength(signer)
                 : cross != null || signer != null || command.signerOf() != 0) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     subject,
                     Reason.INVALID,
                     "the cross-signed and netmap signing certificates are required for a CA and not allowed for"
@@ -86,7 +86,7 @@ public final class SigningKeyHandler {
         if (isCa
                 && command.signerOf()
                         != generationsOf(tx, SigningKeyType.CONFIG).used()) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     subject,
                     Reason.SIGNING_KEY_OUTDATED,
                     "the netmap signing key was rotated concurrently; retry the request");
@@ -103,7 +103,7 @@ public final class SigningKeyHandler {
                 tx, command.key(), generations.withNextPublished(tx.time), subject, Message.of("published"));
     }
 
-    static HandlerResult activate(StateTransaction tx, UseSigningKey command) {
+    static CommandHandlerResult activate(StateTransaction tx, UseSigningKey command) {
         String subject = subject(command.key(), command.generation());
         SigningKeyGenerations generations = generationsOf(tx, command.key());
         if (command.generation() != generations.newest() || generations.used() == generations.newest()) {
@@ -122,7 +122,7 @@ public final class SigningKeyHandler {
                 tx, command.key(), generations.withNextActive(tx.time), subject, Message.of("activated"));
     }
 
-    static HandlerResult retire(StateTransaction tx, RetireSigningKey command) {
+    static CommandHandlerResult retire(StateTransaction tx, RetireSigningKey command) {
         String subject = subject(command.key(), command.generation());
         SigningKeyGenerations generations = generationsOf(tx, command.key());
         if (command.generation() != generations.oldest() || generations.oldest() == generations.used()) {
@@ -161,19 +161,19 @@ public final class SigningKeyHandler {
         };
     }
 
-    private static HandlerResult updateGenerations(
+    private static CommandHandlerResult updateGenerations(
             StateTransaction tx, SigningKeyType key, SigningKeyGenerations updated, String subject, Message detail) {
         tx.signing = tx.signing.plus(key, updated);
         tx.events.add(new Event.SigningKeyChanged(key, updated));
-        return HandlerResult.accepted(subject, detail);
+        return CommandHandlerResult.accepted(subject, detail);
     }
 
     private static SigningKeyGenerations generationsOf(StateTransaction tx, SigningKeyType key) {
         return tx.signing.getOrDefault(key, SigningKeyGenerations.INITIAL);
     }
 
-    private static HandlerResult outdated(String subject, SigningKeyGenerations generations) {
-        return HandlerResult.rejected(
+    private static CommandHandlerResult outdated(String subject, SigningKeyGenerations generations) {
+        return CommandHandlerResult.rejected(
                 subject,
                 Reason.SIGNING_KEY_OUTDATED,
                 "this step does not apply to that key generation (active %s, oldest %s, newest %s);"

@@ -36,11 +36,11 @@ public final class TenantHandler {
     }
 
     /** Adds a tenant. A hub is not required yet, but the tenant's nodes cannot reach each other until there is one. */
-    static HandlerResult add(StateTransaction tx, InternalCommand.AddTenant command) {
+    static CommandHandlerResult add(StateTransaction tx, InternalCommand.AddTenant command) {
         String tag = command.tag();
         Message error = TokenHandler.validate(Set.of(tag));
         if (error != null) {
-            return HandlerResult.rejected("tenant", Reason.INVALID, error);
+            return CommandHandlerResult.rejected("tenant", Reason.INVALID, error);
         }
         Cluster cluster = Objects.requireNonNull(tx.cluster);
         if (cluster.meshSettings().topology() != Topology.HUB) {
@@ -51,13 +51,13 @@ public final class TenantHandler {
         }
         List<AccessRule> rules = new ArrayList<>(rules(cluster));
         if (rules.contains(tenantRule(tag))) {
-            return HandlerResult.accepted(tag, "the tenant already exists");
+            return CommandHandlerResult.accepted(tag, "the tenant already exists");
         }
         rules.add(tenantRule(tag));
         AccessPolicy current = cluster.accessPolicy().orElse(new AccessPolicy(null, List.of(), null));
-        HandlerResult result = AccessPolicyHandler.set(
+        CommandHandlerResult result = AccessPolicyHandler.set(
                 tx, new Command.SetPolicy(new AccessPolicy(current.groups(), rules, current.tests())));
-        return result.isRejected() ? result : HandlerResult.accepted(tag, "policy %s", result.message());
+        return result.isRejected() ? result : CommandHandlerResult.accepted(tag, "policy %s", result.message());
     }
 
     private static List<AccessRule> rules(Cluster cluster) {

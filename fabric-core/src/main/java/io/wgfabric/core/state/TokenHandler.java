@@ -27,30 +27,30 @@ final class TokenHandler {
 
     private TokenHandler() {}
 
-    static HandlerResult create(StateTransaction tx, CreateToken command) {
+    static CommandHandlerResult create(StateTransaction tx, CreateToken command) {
         Message error = validate(command);
         if (error != null) {
-            return HandlerResult.rejected(command.token(), Reason.INVALID, error);
+            return CommandHandlerResult.rejected(command.token(), Reason.INVALID, error);
         }
         Instant notBefore = command.notBefore() == null
                 ? tx.time.truncatedTo(ChronoUnit.SECONDS)
                 : command.notBefore().truncatedTo(ChronoUnit.SECONDS);
         Instant expires = notBefore.plus(command.ttl());
         if (!expires.isAfter(tx.time)) {
-            return HandlerResult.rejected(command.token(), Reason.INVALID, "the token's expiry time is in the past");
+            return CommandHandlerResult.rejected(command.token(), Reason.INVALID, "the token's expiry time is in the past");
         }
         if (tx.tokens.containsKey(command.token())) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     command.token(), Reason.TOKEN_EXISTS, "this token ID already exists; create a new token");
         }
         if (command.address() != null) {
             Message addressError = tx.addresses.checkAvailable(command.address(), null, command.token(), tx.time);
             if (addressError != null) {
-                return HandlerResult.rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
+                return CommandHandlerResult.rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
             }
         }
         if (tx.tokens.size() >= Limits.MAX_TOKENS && !evictUnusableToken(tx)) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     command.token(),
                     Reason.LIMIT_REACHED,
                     "the cluster has reached its limit of %s tokens; revoke unused tokens first",
@@ -77,7 +77,7 @@ final class TokenHandler {
                         command.approval(),
                         command.grace()));
         tx.events.add(new Event.TokenCreated(command.token()));
-        return HandlerResult.accepted(
+        return CommandHandlerResult.accepted(
                 command.token(),
                 "role %s, uses %s, expires %s%s",
                 command.role().text(),
@@ -155,10 +155,10 @@ final class TokenHandler {
         return unusable.isPresent();
     }
 
-    static HandlerResult revoke(StateTransaction tx, RevokeToken command) {
+    static CommandHandlerResult revoke(StateTransaction tx, RevokeToken command) {
         Token token = tx.tokens.get(command.token());
         if (token == null) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     command.token(),
                     Reason.TOKEN_UNKNOWN,
                     "token %s not found; see 'fabric token list'",
@@ -167,7 +167,7 @@ final class TokenHandler {
         token = markRevoked(tx, token);
         Message cascadeDetail = command.cascade() ? QuarantineHandler.quarantineJoinedNodes(tx, token) : Message.of("");
         tx.events.add(new Event.TokenRevoked(token.id()));
-        return HandlerResult.accepted(token.id(), cascadeDetail);
+        return CommandHandlerResult.accepted(token.id(), cascadeDetail);
     }
 
     private static Token markRevoked(StateTransaction tx, Token token) {
@@ -199,19 +199,19 @@ final class TokenHandler {
     }
 
     /** Returns a rejection if the token cannot currently admit a node with the given role, otherwise null. */
-    static @Nullable HandlerResult validate(StateTransaction tx, TokenId id, Role role) {
+    static @Nullable CommandHandlerResult validate(StateTransaction tx, TokenId id, Role role) {
         Token token = tx.tokens.get(id);
         if (token == null) {
-            return HandlerResult.rejected(
+            return CommandHandlerResult.rejected(
                     id, Reason.TOKEN_UNKNOWN, "token %s not found in this cluster; ask an operator for a new one", id);
         }
         String hint = "; ask for a new one: fabric token create --role " + role.text();
         return switch (token.stateAt(tx.time)) {
-            case REVOKED -> HandlerResult.rejected(id, Reason.TOKEN_REVOKED, "token %s was revoked%s", id, hint);
+            case REVOKED -> CommandHandlerResult.rejected(id, Reason.TOKEN_REVOKED, "token %s was revoked%s", id, hint);
             case EXPIRED ->
-                HandlerResult.rejected(id, Reason.TOKEN_EXPIRED, "token %s expired at %s%s", id, token.expires(), hint);
+                CommandHandlerResult.rejected(id, Reason.TOKEN_EXPIRED, "token %s expired at %s%s", id, token.expires(), hint);
             case USED_UP ->
-                HandlerResult.rejected(
+                CommandHandlerResult.rejected(
                         id,
                         Reason.TOKEN_USED_UP,
                         "token %s has reached its usage limit of %s%s",
@@ -219,12 +219,12 @@ final class TokenHandler {
                         token.uses(),
                         hint);
             case NOT_YET_VALID ->
-                HandlerResult.rejected(
+                CommandHandlerResult.rejected(
                         id, Reason.TOKEN_NOT_YET_VALID, "token %s is not valid until %s", id, token.notBefore());
             case VALID ->
                 token.role() == role
                         ? null
-                        : HandlerResult.rejected(
+                        : CommandHandlerResult.rejected(
                                 id,
                                 Reason.TOKEN_WRONG_ROLE,
                                 "token %s is for role %s, not %s%s",

@@ -1,6 +1,6 @@
 package io.wgfabric.core.storage;
 
-import io.wgfabric.core.codec.RecordCodec;
+import io.wgfabric.core.codec.JsonRecordCodec;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -55,7 +55,7 @@ public record NodeDirectory(Path path) {
 
     <T> T decode(NodeFile file, byte[] bytes, Class<T> type) throws IOException {
         try {
-            return RecordCodec.read(bytes, type);
+            return JsonRecordCodec.read(bytes, type);
         } catch (JacksonException e) {
             throw corruptFile(file, e);
         }
@@ -66,7 +66,7 @@ public record NodeDirectory(Path path) {
     }
 
     public void write(NodeFile file, Object value) throws IOException {
-        writeBytes(file, RecordCodec.write(value));
+        writeBytes(file, JsonRecordCodec.write(value));
     }
 
     public void delete(NodeFile file) throws IOException {

@@ -7,7 +7,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
@@ -70,7 +70,7 @@ public final class ApiRequests {
 
     /** The body of {@code PUT /v1/nodes/ID/reach}: a node's current endpoints. */
     public record UpdateEndpointsRequest(
-            NodeEndpoints endpoints, @Nullable ManagerServices services) {
+            NodeEndpoints endpoints, @Nullable ManagerEndpoints services) {
         public UpdateEndpointsRequest {
             Objects.requireNonNull(endpoints);
         }

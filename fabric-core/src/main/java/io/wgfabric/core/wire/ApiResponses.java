@@ -7,7 +7,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.DnsSettings;
-import io.wgfabric.api.node.PairReport;
+import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.api.policy.AccessPolicy;
 import java.time.Instant;
 import java.util.List;
@@ -67,7 +67,7 @@ public final class ApiResponses {
             @Nullable Long handshakeSeconds) {}
 
     /** All tunnel reports of one node, in compact form. */
-    public record NodePairReports(NodeId node, List<PairReport> pairs) {}
+    public record NodePairReports(NodeId node, List<TunnelReport> pairs) {}
 
     /**
      * The response to {@code GET /v1/policy}.

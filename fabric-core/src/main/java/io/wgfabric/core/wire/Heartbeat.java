@@ -6,7 +6,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.PairReport;
+import io.wgfabric.api.node.TunnelReport;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -43,7 +43,7 @@ public record Heartbeat(
         @Nullable Bytes digest,
         @Nullable Long refused,
         @Nullable List<NodeId> awaits,
-        @Nullable List<PairReport> pairs,
+        @Nullable List<TunnelReport> pairs,
         @Nullable String open,
         @Nullable ForwardingReport carrying) {
     /**
@@ -113,7 +113,7 @@ public record Heartbeat(
      * @param devices at most {@link #MAX_DEVICES} reports: devices with a new handshake first, then the others
      *     round-robin
      */
-    public record ForwardingReport(List<Prefix> unreachable, List<DeviceReport> devices) {
+    public record ForwardingReport(List<Prefix> unreachable, List<DeviceTunnelReport> devices) {
         public static final int MAX_DEVICES = 64;
 
         public ForwardingReport {
@@ -182,7 +182,7 @@ public record Heartbeat(
             @Nullable Bytes digest,
             @Nullable Long refused,
             @Nullable List<NodeId> awaits,
-            @Nullable List<PairReport> pairs) {
+            @Nullable List<TunnelReport> pairs) {
         this(
                 epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits, pairs,
                 null, null);

@@ -4,7 +4,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
 import java.util.Objects;
@@ -25,7 +25,7 @@ public record JoinRequest(
         @Nullable NodeName name,
         NodeKeys keys,
         NodeEndpoints endpoints,
-        @Nullable ManagerServices services,
+        @Nullable ManagerEndpoints services,
         Bytes certificateRequest) {
 
     public JoinRequest {

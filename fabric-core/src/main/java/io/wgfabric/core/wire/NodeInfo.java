@@ -9,7 +9,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.KeyRotation;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
@@ -39,7 +39,7 @@ public record NodeInfo(
         @Nullable String rotation,
         @JsonUnwrapped @Nullable HeartbeatInfo heard,
         NodeEndpoints endpoints,
-        @Nullable ManagerServices services,
+        @Nullable ManagerEndpoints services,
         NodeKeys keys,
         @JsonUnwrapped JoinInfo joining,
         @JsonUnwrapped RoutingInfo forwarding,

@@ -11,7 +11,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.state.TestStates;
 import io.wgfabric.core.state.model.AuditChain;
@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class BackupTest {
     private static final Instant NOW = Instant.parse("2026-02-03T04:05:06Z");
 
-    private final Sealer sealer = new Sealer(Sealer.generateKey());
+    private final SecretCipher sealer = new SecretCipher(SecretCipher.generateKey());
     private final FabricState state = state();
     private final byte[] file = Backup.seal(state, sealer, NOW);
 
@@ -69,7 +69,7 @@ class BackupTest {
 
     @Test
     void wrongKeyErrorNamesRequiredKey() {
-        Sealer other = new Sealer(Sealer.generateKey());
+        SecretCipher other = new SecretCipher(SecretCipher.generateKey());
 
         BackupException thrown =
                 assertThrows(BackupException.class, () -> Backup.parse(file).open(other));
@@ -131,7 +131,7 @@ class BackupTest {
     @Test
     void derivedKeysDifferByPurpose() {
         byte[] secret = {1, 2, 3};
-        Sealer derived = sealer.derive("one");
+        SecretCipher derived = sealer.derive("one");
 
         assertArrayEquals(secret, sealer.derive("one").unseal("x", derived.seal("x", secret)));
         assertThrows(RuntimeException.class, () -> sealer.derive("two").unseal("x", derived.seal("x", secret)));

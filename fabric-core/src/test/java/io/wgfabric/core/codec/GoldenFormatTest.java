@@ -13,7 +13,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.state.CommandRegistry;
-import io.wgfabric.core.state.GoldenStates;
+import io.wgfabric.core.state.GoldenSnapshotStates;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.model.AuditChain;
 import io.wgfabric.core.state.model.CommandEnvelope;
@@ -41,29 +41,29 @@ import org.junit.jupiter.params.provider.MethodSource;
 class GoldenFormatTest {
 
     static Stream<String> commandNames() {
-        return GoldenValues.commands().keySet().stream();
+        return GoldenFileFixtures.commands().keySet().stream();
     }
 
     static Stream<String> outcomeNames() {
-        return GoldenValues.outcomes().keySet().stream();
+        return GoldenFileFixtures.outcomes().keySet().stream();
     }
 
     static Stream<String> snapshotNames() {
-        return GoldenStates.all().keySet().stream();
+        return GoldenSnapshotStates.all().keySet().stream();
     }
 
     static Stream<String> netmapNames() {
-        return GoldenValues.netmaps().keySet().stream();
+        return GoldenFileFixtures.netmaps().keySet().stream();
     }
 
     static Stream<String> deltaNames() {
-        return GoldenValues.deltas().keySet().stream();
+        return GoldenFileFixtures.deltas().keySet().stream();
     }
 
     @ParameterizedTest
     @MethodSource("commandNames")
     void commandMatchesGoldenFile(String name) {
-        CommandEnvelope value = GoldenValues.envelope(value(GoldenValues.commands(), name));
+        CommandEnvelope value = GoldenFileFixtures.envelope(value(GoldenFileFixtures.commands(), name));
         byte[] encoded = StateCodec.encode(value);
         assertEquals(value, StateCodec.decodeEnvelope(GoldenFiles.read("command/" + name, encoded)));
         GoldenFiles.check("command/" + name, encoded);
@@ -71,9 +71,9 @@ class GoldenFormatTest {
 
     @Test
     void envelopeWithProposerMatchesGoldenFile() {
-        byte[] encoded = StateCodec.encode(GoldenValues.envelopeWithProposer());
+        byte[] encoded = StateCodec.encode(GoldenFileFixtures.envelopeWithProposer());
         assertEquals(
-                GoldenValues.envelopeWithProposer(),
+                GoldenFileFixtures.envelopeWithProposer(),
                 StateCodec.decodeEnvelope(GoldenFiles.read("envelope/proposed", encoded)));
         GoldenFiles.check("envelope/proposed", encoded);
     }
@@ -81,7 +81,7 @@ class GoldenFormatTest {
     @ParameterizedTest
     @MethodSource("outcomeNames")
     void outcomeMatchesGoldenFile(String name) {
-        Outcome value = value(GoldenValues.outcomes(), name);
+        Outcome value = value(GoldenFileFixtures.outcomes(), name);
         byte[] encoded = StateCodec.encode(value);
         assertEquals(value, StateCodec.decodeOutcome(GoldenFiles.read("outcome/" + name, encoded)));
         GoldenFiles.check("outcome/" + name, encoded);
@@ -90,7 +90,7 @@ class GoldenFormatTest {
     @ParameterizedTest
     @MethodSource("snapshotNames")
     void snapshotMatchesGoldenFile(String name) {
-        FabricState value = value(GoldenStates.all(), name);
+        FabricState value = value(GoldenSnapshotStates.all(), name);
         byte[] encoded = StateCodec.encode(value);
         assertEquals(value, StateCodec.decodeState(GoldenFiles.read("snapshot/" + name, encoded)));
         GoldenFiles.check("snapshot/" + name, encoded);
@@ -99,7 +99,7 @@ class GoldenFormatTest {
     @ParameterizedTest
     @MethodSource("snapshotNames")
     void snapshotAuditChainVerifies(String name) {
-        byte[] encoded = StateCodec.encode(value(GoldenStates.all(), name));
+        byte[] encoded = StateCodec.encode(value(GoldenSnapshotStates.all(), name));
         Bytes previousHash = Bytes.of(new byte[32]);
         for (var entry : StateCodec.decodeState(GoldenFiles.read("snapshot/" + name, encoded))
                 .auditEntries()) {
@@ -111,7 +111,7 @@ class GoldenFormatTest {
     @ParameterizedTest
     @MethodSource("netmapNames")
     void netmapMatchesGoldenFile(String name) {
-        Netmap value = value(GoldenValues.netmaps(), name);
+        Netmap value = value(GoldenFileFixtures.netmaps(), name);
         byte[] encoded = Json.mapper().writeValueAsBytes(value);
         assertEquals(value, Json.mapper().readValue(GoldenFiles.read("netmap/" + name, encoded), Netmap.class));
         GoldenFiles.check("netmap/" + name, encoded);
@@ -120,7 +120,7 @@ class GoldenFormatTest {
     @ParameterizedTest
     @MethodSource("deltaNames")
     void deltaMatchesGoldenFile(String name) {
-        NetmapDelta value = value(GoldenValues.deltas(), name);
+        NetmapDelta value = value(GoldenFileFixtures.deltas(), name);
         byte[] encoded = Json.mapper().writeValueAsBytes(value);
         assertEquals(value, Json.mapper().readValue(GoldenFiles.read("delta/" + name, encoded), NetmapDelta.class));
         GoldenFiles.check("delta/" + name, encoded);
@@ -129,10 +129,10 @@ class GoldenFormatTest {
     @Test
     void clockDatagramMatchesGoldenFile() {
         for (Boolean requestsReply : new Boolean[] {null, true}) {
-            ClusterClock.ClockMessage value = new ClusterClock.ClockMessage(GoldenValues.TIME, requestsReply);
+            ClusterClock.ClockMessage value = new ClusterClock.ClockMessage(GoldenFileFixtures.TIME, requestsReply);
             String name = "datagram/clock-1" + (requestsReply == null ? "" : "-asks");
-            byte[] encoded = RecordCodec.write(value);
-            assertEquals(value, RecordCodec.read(GoldenFiles.read(name, encoded), ClusterClock.ClockMessage.class));
+            byte[] encoded = JsonRecordCodec.write(value);
+            assertEquals(value, JsonRecordCodec.read(GoldenFiles.read(name, encoded), ClusterClock.ClockMessage.class));
             GoldenFiles.check(name, encoded);
         }
     }
@@ -145,13 +145,13 @@ class GoldenFormatTest {
     void commandFingerprintIsStable() {
         assertEquals(
                 "674be5894f238083353e145e7640dacf9c6f7f9f6a3756ff1d94837cc9ae68ca",
-                StateCodec.fingerprint(GoldenValues.envelope(value(GoldenValues.commands(), "revoke-token-1")))
+                StateCodec.fingerprint(GoldenFileFixtures.envelope(value(GoldenFileFixtures.commands(), "revoke-token-1")))
                         .hex());
     }
 
     @Test
     void goldenFilesAndTestValuesCorrespond() {
-        Set<String> tags = GoldenValues.commands().values().stream()
+        Set<String> tags = GoldenFileFixtures.commands().values().stream()
                 .map(command -> "command/" + CommandRegistry.tag(command).replace('/', '-'))
                 .collect(Collectors.toSet());
         SortedSet<String> files = GoldenFiles.names("command");
@@ -172,10 +172,10 @@ class GoldenFormatTest {
     @Test
     void everyCommandEventAndOutcomeHasGoldenValue() {
         Set<Class<?>> seen = new HashSet<>();
-        for (Command command : GoldenValues.commands().values()) {
+        for (Command command : GoldenFileFixtures.commands().values()) {
             seen.add(command.getClass());
         }
-        for (Outcome outcome : GoldenValues.outcomes().values()) {
+        for (Outcome outcome : GoldenFileFixtures.outcomes().values()) {
             seen.add(outcome.getClass());
             if (outcome instanceof Outcome.Accepted accepted) {
                 accepted.events().forEach(event -> seen.add(event.getClass()));
@@ -198,11 +198,11 @@ class GoldenFormatTest {
     @Test
     void goldenValuesCoverEveryFieldSetAndNull() {
         FieldCoverage coverage = new FieldCoverage();
-        GoldenValues.commands().values().forEach(command -> coverage.visit(GoldenValues.envelope(command)));
-        coverage.visit(GoldenValues.envelopeWithProposer());
-        GoldenValues.outcomes().values().forEach(coverage::visit);
-        coverage.visit(GoldenValues.netmaps());
-        coverage.visit(GoldenStates.all());
+        GoldenFileFixtures.commands().values().forEach(command -> coverage.visit(GoldenFileFixtures.envelope(command)));
+        coverage.visit(GoldenFileFixtures.envelopeWithProposer());
+        GoldenFileFixtures.outcomes().values().forEach(coverage::visit);
+        coverage.visit(GoldenFileFixtures.netmaps());
+        coverage.visit(GoldenSnapshotStates.all());
         assertEquals(List.of(), coverage.missing());
     }
 

@@ -23,7 +23,7 @@ class JacksonModulesTest {
     @Test
     void commandsOutcomesAndNetmapsMatchFabricFormat() throws IOException {
         for (Map<String, ?> values :
-                List.of(GoldenValues.commands(), GoldenValues.outcomes(), GoldenValues.netmaps())) {
+                List.of(GoldenFileFixtures.commands(), GoldenFileFixtures.outcomes(), GoldenFileFixtures.netmaps())) {
             for (Object value : values.values()) {
                 String expected = Json.mapper().writeValueAsString(value);
                 assertEquals(expected, jackson2.writeValueAsString(value));

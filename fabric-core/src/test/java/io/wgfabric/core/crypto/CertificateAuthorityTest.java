@@ -115,11 +115,11 @@ class CertificateAuthorityTest {
 
     @Test
     void unsealingRequiresMatchingNameAndKey() {
-        Sealer sealer = new Sealer(Sealer.generateKey());
+        SecretCipher sealer = new SecretCipher(SecretCipher.generateKey());
         Bytes sealed = sealer.seal("a", new byte[] {1, 2, 3});
         assertEquals(Bytes.of(new byte[] {1, 2, 3}), Bytes.of(sealer.unseal("a", sealed)));
         assertThrows(CryptoException.class, () -> sealer.unseal("b", sealed));
-        assertThrows(CryptoException.class, () -> new Sealer(Sealer.generateKey()).unseal("a", sealed));
+        assertThrows(CryptoException.class, () -> new SecretCipher(SecretCipher.generateKey()).unseal("a", sealed));
         byte[] altered = sealed.toArray();
         altered[altered.length - 1] ^= 1;
         assertThrows(CryptoException.class, () -> sealer.unseal("a", Bytes.of(altered)));

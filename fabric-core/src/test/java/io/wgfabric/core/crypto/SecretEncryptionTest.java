@@ -25,20 +25,20 @@ class SecretEncryptionTest {
 
     @Test
     void managerUnwrapsItsOwnKey() {
-        ManagerKey key = ManagerKey.generate();
-        Bytes wrapped = ManagerKey.wrap(key.publicKey(), "for m1", SECRET);
+        ManagerEncryptionKey key = ManagerEncryptionKey.generate();
+        Bytes wrapped = ManagerEncryptionKey.wrap(key.publicKey(), "for m1", SECRET);
 
-        assertArrayEquals(SECRET, ManagerKey.of(key.secretBytes()).unwrap("for m1", wrapped));
-        assertEquals(key.publicKey(), ManagerKey.of(key.secretBytes()).publicKey());
-        assertNotEquals(wrapped, ManagerKey.wrap(key.publicKey(), "for m1", SECRET));
+        assertArrayEquals(SECRET, ManagerEncryptionKey.of(key.secretBytes()).unwrap("for m1", wrapped));
+        assertEquals(key.publicKey(), ManagerEncryptionKey.of(key.secretBytes()).publicKey());
+        assertNotEquals(wrapped, ManagerEncryptionKey.wrap(key.publicKey(), "for m1", SECRET));
     }
 
     @Test
     void unwrapRejectsWrongManagerPurposeOrBytes() {
-        ManagerKey key = ManagerKey.generate();
-        Bytes wrapped = ManagerKey.wrap(key.publicKey(), "for m1", SECRET);
+        ManagerEncryptionKey key = ManagerEncryptionKey.generate();
+        Bytes wrapped = ManagerEncryptionKey.wrap(key.publicKey(), "for m1", SECRET);
 
-        assertThrows(CryptoException.class, () -> ManagerKey.generate().unwrap("for m1", wrapped));
+        assertThrows(CryptoException.class, () -> ManagerEncryptionKey.generate().unwrap("for m1", wrapped));
         assertThrows(CryptoException.class, () -> key.unwrap("for m2", wrapped));
         byte[] bytes = wrapped.toArray();
         for (int i = 0; i < bytes.length; i++) {
@@ -53,13 +53,13 @@ class SecretEncryptionTest {
 
     @Test
     void rejectsInvalidP256Keys() {
-        byte[] point = ManagerKey.generate().publicKey().toArray();
+        byte[] point = ManagerEncryptionKey.generate().publicKey().toArray();
         point[64] ^= 1;
 
-        assertThrows(CryptoException.class, () -> ManagerKey.wrap(Bytes.of(point), "x", SECRET));
-        assertThrows(CryptoException.class, () -> ManagerKey.wrap(Bytes.of(new byte[65]), "x", SECRET));
-        assertThrows(CryptoException.class, () -> ManagerKey.of(new byte[32]));
-        assertThrows(CryptoException.class, () -> ManagerKey.of(new byte[31]));
+        assertThrows(CryptoException.class, () -> ManagerEncryptionKey.wrap(Bytes.of(point), "x", SECRET));
+        assertThrows(CryptoException.class, () -> ManagerEncryptionKey.wrap(Bytes.of(new byte[65]), "x", SECRET));
+        assertThrows(CryptoException.class, () -> ManagerEncryptionKey.of(new byte[32]));
+        assertThrows(CryptoException.class, () -> ManagerEncryptionKey.of(new byte[31]));
     }
 
     @Test
@@ -108,8 +108,8 @@ class SecretEncryptionTest {
     void decryptsCiphertextsFromEarlierVersion() {
         byte[] seed = new byte[32];
         Arrays.fill(seed, (byte) 7);
-        assertArrayEquals(SECRET, new Sealer(seed).unseal("token-key", Bytes.parseHex(SEALED)));
-        assertArrayEquals(SECRET, ManagerKey.of(seed).unwrap("for m1", Bytes.parseHex(WRAPPED)));
+        assertArrayEquals(SECRET, new SecretCipher(seed).unseal("token-key", Bytes.parseHex(SEALED)));
+        assertArrayEquals(SECRET, ManagerEncryptionKey.of(seed).unwrap("for m1", Bytes.parseHex(WRAPPED)));
         PassphraseCipher.EncryptedSecret encrypted = new PassphraseCipher.EncryptedSecret(
                 new byte[16], 256, 1, 2, new byte[12], HexFormat.of().parseHex(LOCKED));
         assertArrayEquals(SECRET, PassphraseCipher.of(encrypted, PASSPHRASE).decrypt(encrypted));

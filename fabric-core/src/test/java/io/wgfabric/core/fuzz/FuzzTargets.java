@@ -21,7 +21,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.api.node.PairReport;
+import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.backup.BackupException;
@@ -39,7 +39,7 @@ import io.wgfabric.core.crypto.JoinTokenCodec;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
@@ -49,7 +49,7 @@ import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.state.FabricStateMachine;
-import io.wgfabric.core.state.GoldenStates;
+import io.wgfabric.core.state.GoldenSnapshotStates;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.state.TestStates;
@@ -85,12 +85,12 @@ final class FuzzTargets {
 
     static List<FuzzTarget> all() {
         FuzzTargets targets = new FuzzTargets();
-        FuzzMutation bytes = new ByteMutation().repeated();
-        FuzzMutation json = FuzzMutation.oneOf(new JsonMutation(), new JsonMutation(), new ByteMutation())
+        FuzzMutation bytes = new ByteFuzzMutation().repeated();
+        FuzzMutation json = FuzzMutation.oneOf(new JsonFuzzMutation(), new JsonFuzzMutation(), new ByteFuzzMutation())
                 .repeated();
-        FuzzMutation der = FuzzMutation.oneOf(new DerMutation(), new DerMutation(), new ByteMutation())
+        FuzzMutation der = FuzzMutation.oneOf(new DerFuzzMutation(), new DerFuzzMutation(), new ByteFuzzMutation())
                 .repeated();
-        FuzzMutation jose = FuzzMutation.oneOf(new JoseMutation(), new JoseMutation(), new ByteMutation())
+        FuzzMutation jose = FuzzMutation.oneOf(new JwsFuzzMutation(), new JwsFuzzMutation(), new ByteFuzzMutation())
                 .repeated();
         FuzzCorpus corpus = targets.corpus;
         return List.of(
@@ -288,7 +288,7 @@ final class FuzzTargets {
                 Bytes.of(new byte[32]),
                 1L,
                 List.of(NodeId.of(3)),
-                List.of(PairReport.direct(NodeId.of(3), 12L), PairReport.relayed(NodeId.of(4), NodeId.of(3))));
+                List.of(TunnelReport.direct(NodeId.of(3), 12L), TunnelReport.relayed(NodeId.of(4), NodeId.of(3))));
         Netmap netmap = Netmap.of(OfflineReplica.viewOf(state)).orElseThrow();
         List<byte[]> wire = new ArrayList<>();
         NetmapDelta delta = NetmapDelta.between(
@@ -388,8 +388,8 @@ final class FuzzTargets {
 
     private static List<byte[]> snapshots() {
         return List.of(
-                StateCodec.encode(GoldenStates.baseState()),
-                StateCodec.encode(GoldenStates.withRotatedSealingKey()),
+                StateCodec.encode(GoldenSnapshotStates.baseState()),
+                StateCodec.encode(GoldenSnapshotStates.withRotatedSealingKey()),
                 StateCodec.encode(state()));
     }
 
@@ -402,10 +402,10 @@ final class FuzzTargets {
         }
     }
 
-    private static Sealer sealer() {
-        byte[] key = new byte[Sealer.KEY_BYTES];
+    private static SecretCipher sealer() {
+        byte[] key = new byte[SecretCipher.KEY_BYTES];
         Arrays.fill(key, (byte) 0x33);
-        return new Sealer(key);
+        return new SecretCipher(key);
     }
 
     private static byte[] backup() {
@@ -413,7 +413,7 @@ final class FuzzTargets {
     }
 
     private FuzzTarget.InputParser backupParser() {
-        Sealer sealer = sealer();
+        SecretCipher sealer = sealer();
         return input -> {
             try {
                 assertEquals(state, Backup.parse(input).open(sealer));
@@ -455,7 +455,7 @@ final class FuzzTargets {
                 TokenId::parse,
                 RequestId::parse,
                 NodeName::parse,
-                PairReport::parse,
+                TunnelReport::parse,
                 Role::parse);
         for (Function<String, Object> parser : parsers) {
             try {

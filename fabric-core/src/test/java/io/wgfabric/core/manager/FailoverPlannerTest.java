@@ -19,12 +19,12 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TestStateMachine;
-import io.wgfabric.core.wire.DeviceReport;
+import io.wgfabric.core.wire.DeviceTunnelReport;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.core.wire.HeartbeatResponse;
 import java.time.Duration;
@@ -52,7 +52,7 @@ class FailoverPlannerTest {
 
     private Instant now = TestStateMachine.START;
     private final ReplicatedFabric fabric = ReplicatedFabric.open(new InProcessLog(), () -> now);
-    private final PresenceTracker presence = new PresenceTracker(() -> now);
+    private final NodePresenceTracker presence = new NodePresenceTracker(() -> now);
     private final Set<NodeId> linkDown = new HashSet<>();
     private final Map<NodeId, Instant> handshakes = new HashMap<>();
     private int requests;
@@ -109,7 +109,7 @@ class FailoverPlannerTest {
                 Heartbeat.ForwardingReport report = new Heartbeat.ForwardingReport(
                         linkDown.contains(node) ? List.of(SITE) : List.of(),
                         Stream.ofNullable(handshakes.get(node))
-                                .map(at -> new DeviceReport(
+                                .map(at -> new DeviceTunnelReport(
                                         PHONE,
                                         PHONE_ENDPOINT,
                                         Duration.between(at, now).toMillis(),

@@ -12,7 +12,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.Topology;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.StateView;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
@@ -30,7 +30,7 @@ class KeyRotationSchedulerTest {
     private static final int BATCH_SIZE = 3;
 
     private final TestStateMachine commands = TestStateMachine.bootstrapped("10.0.0.0/24");
-    private final PresenceTracker presence = new PresenceTracker(() -> TestStateMachine.START);
+    private final NodePresenceTracker presence = new NodePresenceTracker(() -> TestStateMachine.START);
     private final KeyRotationScheduler scheduler = new KeyRotationScheduler();
 
     @BeforeEach

@@ -10,7 +10,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
@@ -33,7 +33,7 @@ class LeaderControllerSigningKeysTest {
     private final InstantSource clock = () -> now;
     private final InProcessLog log = new InProcessLog();
     private final ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
-    private final LeaderController controller = new LeaderController(fabric, log, new PresenceTracker(clock), clock);
+    private final LeaderController controller = new LeaderController(fabric, log, new NodePresenceTracker(clock), clock);
     private int requests;
 
     private void submit(Command command) {

@@ -51,7 +51,7 @@ class NetmapVerifierTest {
      */
     @Test
     void signedDeltaIsStandardJws() throws Exception {
-        SignedDelta signed = SignedDelta.parse(line);
+        SignedNetmapDelta signed = SignedNetmapDelta.parse(line);
         JsonWebSignature jws = new JsonWebSignature();
         jws.setAlgorithmConstraints(AlgorithmConstraints.NO_CONSTRAINTS);
         jws.setCompactSerialization(current.header() + ".." + signed.signature());

@@ -18,7 +18,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.CodecException;
@@ -48,8 +48,8 @@ class FeatureLevelTest {
                 join.token(), join.node(), join.role(), join.name(), join.keys(), join.endpoints(), services(level));
     }
 
-    private static ManagerServices services(@Nullable Integer level) {
-        return new ManagerServices("m:7443", "m:7800", level, null);
+    private static ManagerEndpoints services(@Nullable Integer level) {
+        return new ManagerEndpoints("m:7443", "m:7800", level, null);
     }
 
     private Outcome join(long id, @Nullable Integer level) {

@@ -17,7 +17,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
-import io.wgfabric.core.codec.GoldenValues;
+import io.wgfabric.core.codec.GoldenFileFixtures;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,7 +52,7 @@ class OperatorHandlerTest {
         Actor admin = Actor.user(AccessLevel.ADMIN, "alice", "");
         assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(admin, machine.createToken(7, Role.PEER, 1))));
 
-        machine.apply(operator(1), new Command.SetIdentityProvider(GoldenValues.PROVIDER))
+        machine.apply(operator(1), new Command.SetIdentityProvider(GoldenFileFixtures.PROVIDER))
                 .orThrow();
 
         machine.apply(admin, create(2, "second", AccessLevel.VIEWER)).orThrow();

@@ -17,7 +17,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation.Phase;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.Topology;
@@ -122,7 +122,7 @@ class RoutingHandlerTest {
                                 template.name(),
                                 template.keys(),
                                 template.endpoints(),
-                                new ManagerServices("m:7443", "m:7800", FeatureLevels.LATEST, null)))
+                                new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null)))
                 .orThrow();
         assertTrue(member(3).isHub());
         setHub(3, false).orThrow();

@@ -12,7 +12,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.SealingKeyState;
@@ -30,7 +30,7 @@ import org.pcollections.TreePMap;
  */
 class SealingKeyHandlerTest {
     private static final Bytes OLD_SECRET = Bytes.of(new byte[] {1, 2, 3});
-    private static final Bytes MANAGER_KEY = Bytes.of(new byte[ManagerServices.KEY_BYTES]);
+    private static final Bytes MANAGER_KEY = Bytes.of(new byte[ManagerEndpoints.KEY_BYTES]);
     private static final Actor ADMIN =
             new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
 
@@ -48,7 +48,7 @@ class SealingKeyHandlerTest {
 
     private void join(long id, @Nullable Bytes key) {
         InternalCommand.JoinNode join = TestStateMachine.joinNode(token, id, Role.MGMT);
-        ManagerServices services = new ManagerServices("m:7443", "m:7800", 2, key);
+        ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", 2, key);
         machine.apply(
                         SYSTEM,
                         new InternalCommand.JoinNode(

@@ -14,7 +14,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
@@ -113,7 +113,7 @@ public final class TestStateMachine {
                         join.name(),
                         join.keys(),
                         join.endpoints(),
-                        new ManagerServices("m:7443", "m:7800", FeatureLevels.LATEST, null)));
+                        new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null)));
     }
 
     public static InternalCommand.JoinNode joinNode(TokenId token, long node, Role role) {
@@ -124,7 +124,7 @@ public final class TestStateMachine {
                 new NodeName("node" + node),
                 keys(node),
                 new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
-                role == Role.MGMT ? new ManagerServices("m:7443", "m:7800") : null);
+                role == Role.MGMT ? new ManagerEndpoints("m:7443", "m:7800") : null);
     }
 
     public static NodeKeys keys(long seed) {

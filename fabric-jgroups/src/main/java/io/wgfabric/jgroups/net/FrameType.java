@@ -2,7 +2,7 @@ package io.wgfabric.jgroups.net;
 
 /** The type of a frame on a connection between members. The codes are part of the wire format and must not change. */
 public enum FrameType {
-    /** A {@link Handshake}, the first frame that each side sends. */
+    /** A {@link RaftMemberHandshake}, the first frame that each side sends. */
     HANDSHAKE(1),
     /** A keepalive reply to any frame; it needs no reply itself. */
     PONG(2),

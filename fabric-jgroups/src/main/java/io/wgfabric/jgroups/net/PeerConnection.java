@@ -24,24 +24,24 @@ final class PeerConnection extends ChannelDuplexHandler {
     private static final int HEADER_BYTES = 5;
     private static final int TYPE_OFFSET = 4;
 
-    private final ConnectionManager manager;
+    private final RaftConnectionManager manager;
     private final Channel channel;
     /** The address that was dialed, or null for an inbound connection. */
     private final PeerAddressResolver.@Nullable DialTarget dialTarget;
 
     private final long createdAt;
-    private final Keepalive keepalive;
-    private @Nullable Handshake handshake;
+    private final KeepaliveMonitor keepalive;
+    private @Nullable RaftMemberHandshake handshake;
     private X509Certificate @Nullable [] peerCertificates;
     private boolean wasOpen;
 
     PeerConnection(
-            ConnectionManager manager, Channel channel, PeerAddressResolver.@Nullable DialTarget dialTarget, long now) {
+            RaftConnectionManager manager, Channel channel, PeerAddressResolver.@Nullable DialTarget dialTarget, long now) {
         this.manager = manager;
         this.channel = channel;
         this.dialTarget = dialTarget;
         this.createdAt = now;
-        this.keepalive = new Keepalive(now);
+        this.keepalive = new KeepaliveMonitor(now);
     }
 
     /**
@@ -77,7 +77,7 @@ final class PeerConnection extends ChannelDuplexHandler {
     }
 
     /** Returns the peer's handshake, or null if it has not been received yet. */
-    @Nullable Handshake handshake() {
+    @Nullable RaftMemberHandshake handshake() {
         return handshake;
     }
 
@@ -132,9 +132,9 @@ final class PeerConnection extends ChannelDuplexHandler {
 
     private void handleFrame(FrameType type, byte[] payload) throws IOException {
         keepalive.onFrame(type != FrameType.PONG);
-        Handshake current = handshake;
+        RaftMemberHandshake current = handshake;
         if (type == FrameType.HANDSHAKE) {
-            Handshake received = Handshake.decode(payload);
+            RaftMemberHandshake received = RaftMemberHandshake.decode(payload);
             handshake = received;
             if (current == null) {
                 manager.onHandshake(this, received);
@@ -216,7 +216,7 @@ final class PeerConnection extends ChannelDuplexHandler {
 
     @Override
     public String toString() {
-        Handshake current = handshake;
+        RaftMemberHandshake current = handshake;
         return (current == null ? "unidentified peer" : current.member()) + " at " + channel.remoteAddress();
     }
 }

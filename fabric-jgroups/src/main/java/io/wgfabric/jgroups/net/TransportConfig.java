@@ -32,8 +32,8 @@ public record TransportConfig(
         Predicate<InetAddress> sourceFilter) {
 
     /** Returns the first handshake message of a member, which does not yet include its cluster's random ID. */
-    public Handshake handshake(String group, String member, long incarnation) {
+    public RaftMemberHandshake handshake(String group, String member, long incarnation) {
         InetSocketAddress address = advertised == null ? bind : advertised;
-        return new Handshake(group, member, incarnation, 0, address.getAddress().getHostAddress(), address.getPort());
+        return new RaftMemberHandshake(group, member, incarnation, 0, address.getAddress().getHostAddress(), address.getPort());
     }
 }

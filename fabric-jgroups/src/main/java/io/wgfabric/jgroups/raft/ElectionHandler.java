@@ -26,7 +26,7 @@ final class ElectionHandler {
     private static final long NEVER = Long.MIN_VALUE / 2;
 
     private final RaftCore core;
-    private final JitterSource jitter;
+    private final ElectionJitterSource jitter;
     private final AdaptiveTimeout leaderTimeout;
     private final AdaptiveTimeout campaignTimeout;
     private final Set<String> preVotes = new TreeSet<>();
@@ -69,7 +69,7 @@ final class ElectionHandler {
 
     private long suspectedLeaderContact;
 
-    ElectionHandler(RaftCore core, JitterSource jitter) {
+    ElectionHandler(RaftCore core, ElectionJitterSource jitter) {
         this.core = core;
         this.jitter = jitter;
         this.leaderTimeout = new AdaptiveTimeout(core.settings);

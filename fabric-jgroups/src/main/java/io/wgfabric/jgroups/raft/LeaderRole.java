@@ -71,7 +71,7 @@ final class LeaderRole {
 
     /**
      * Appends the no-op entry that a voter needs in order to vote again after restarting with an empty disk. At most
-     * one is pending at a time; see {@link VoterProbation}.
+     * one is pending at a time; see {@link EmptyDiskVotingGuard}.
      */
     void handleReadmit(String member, long token) {
         FollowerProgress peer =

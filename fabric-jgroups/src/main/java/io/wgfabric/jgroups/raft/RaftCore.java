@@ -42,8 +42,8 @@ public final class RaftCore {
 
     final String self;
     final RaftSettings settings;
-    final InMemoryLog log;
-    final VoterProbation probation;
+    final InMemoryRaftLog log;
+    final EmptyDiskVotingGuard probation;
     final ElectionHandler elections;
     final LeaderRole leaderRole;
     final FollowerRole followerRole;
@@ -89,10 +89,10 @@ public final class RaftCore {
     private @Nullable String writtenVote;
     private boolean writtenProbation;
 
-    public RaftCore(String self, RaftSettings settings, JitterSource jitter, PersistentState state) {
+    public RaftCore(String self, RaftSettings settings, ElectionJitterSource jitter, PersistentRaftState state) {
         this.self = self;
         this.settings = settings;
-        this.log = new InMemoryLog(state.baseIndex(), state.baseTerm(), state.entries());
+        this.log = new InMemoryRaftLog(state.baseIndex(), state.baseTerm(), state.entries());
         this.term = state.term();
         this.startTerm = term;
         this.vote = state.vote();
@@ -115,7 +115,7 @@ public final class RaftCore {
                 trackConfiguration(entry);
             }
         }
-        this.probation = new VoterProbation(this, state.probation(), 1 + jitter.nextLong(Long.MAX_VALUE));
+        this.probation = new EmptyDiskVotingGuard(this, state.probation(), 1 + jitter.nextLong(Long.MAX_VALUE));
         this.writtenProbation = state.probation();
         this.elections = new ElectionHandler(this, jitter);
         this.leaderRole = new LeaderRole(this);

@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.jgroups.net.ConnectionManager;
+import io.wgfabric.jgroups.net.RaftConnectionManager;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
@@ -17,11 +17,11 @@ final class ClusterBootstrapper {
     private static final long BOOTSTRAP_DISCOVERY_MILLIS = 3000;
 
     private final String self;
-    private final ConnectionManager connections;
+    private final RaftConnectionManager connections;
     private final RaftStorage storage;
     private final Executor diskExecutor;
 
-    ClusterBootstrapper(String self, ConnectionManager connections, RaftStorage storage, Executor diskExecutor) {
+    ClusterBootstrapper(String self, RaftConnectionManager connections, RaftStorage storage, Executor diskExecutor) {
         this.self = self;
         this.connections = connections;
         this.storage = storage;

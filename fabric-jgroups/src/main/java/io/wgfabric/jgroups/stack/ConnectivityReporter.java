@@ -1,15 +1,15 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.jgroups.net.ConnectionManager;
+import io.wgfabric.jgroups.net.RaftConnectionManager;
 import io.wgfabric.jgroups.raft.RaftEvent;
 
 /** Reports the connected members to the core. A report must not be lost, so it is retried if the mailbox is full. */
 final class ConnectivityReporter {
     private final RaftMailbox mailbox;
-    private final ConnectionManager connections;
+    private final RaftConnectionManager connections;
     private volatile boolean pending;
 
-    ConnectivityReporter(RaftMailbox mailbox, ConnectionManager connections) {
+    ConnectivityReporter(RaftMailbox mailbox, RaftConnectionManager connections) {
         this.mailbox = mailbox;
         this.connections = connections;
     }

@@ -15,7 +15,7 @@ final class FrameDispatcher {
     private final JGroupsTransport transport;
     private final PeerAuthorizer authorizer;
     private final RaftMailbox mailbox;
-    private final PendingProposals proposals;
+    private final RaftProposalTracker proposals;
     private final RaftExecutors executors;
     private final Supplier<@Nullable Replica> replica;
     private volatile @Nullable BiConsumer<String, byte[]> datagramListener;
@@ -24,7 +24,7 @@ final class FrameDispatcher {
             JGroupsTransport transport,
             PeerAuthorizer authorizer,
             RaftMailbox mailbox,
-            PendingProposals proposals,
+            RaftProposalTracker proposals,
             RaftExecutors executors,
             Supplier<@Nullable Replica> replica) {
         this.transport = transport;

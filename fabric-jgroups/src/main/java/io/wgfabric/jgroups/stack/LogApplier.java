@@ -38,7 +38,7 @@ public final class LogApplier implements Runnable {
     static final long MAX_BACKLOG_BYTES = 64L << 20;
 
     private final Replica replica;
-    private final PendingProposals proposals;
+    private final RaftProposalTracker proposals;
     private final SnapshotStore snapshotStore;
     private final SnapshotPolicy policy;
     private final RaftMailbox mailbox;
@@ -70,7 +70,7 @@ public final class LogApplier implements Runnable {
      */
     public LogApplier(
             Replica replica,
-            PendingProposals proposals,
+            RaftProposalTracker proposals,
             SnapshotStore snapshotStore,
             SnapshotPolicy policy,
             RaftMailbox mailbox,

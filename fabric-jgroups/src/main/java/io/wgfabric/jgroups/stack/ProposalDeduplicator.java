@@ -34,7 +34,7 @@ final class ProposalDeduplicator {
     private final Map<ProposalKey, LatestAttempt> latestAttempts = new LinkedHashMap<>();
 
     synchronized Decision onReceived(long origin, long attemptId) {
-        ProposalKey key = new ProposalKey(origin, PendingProposals.requestIdOf(attemptId));
+        ProposalKey key = new ProposalKey(origin, RaftProposalTracker.requestIdOf(attemptId));
         LatestAttempt latest = latestAttempts.get(key);
         if (latest == null) {
             latest = new LatestAttempt();
@@ -53,7 +53,7 @@ final class ProposalDeduplicator {
     }
 
     synchronized void onRejected(long origin, long attemptId) {
-        LatestAttempt latest = latestAttempts.get(new ProposalKey(origin, PendingProposals.requestIdOf(attemptId)));
+        LatestAttempt latest = latestAttempts.get(new ProposalKey(origin, RaftProposalTracker.requestIdOf(attemptId)));
         if (latest != null && latest.attemptId == attemptId) {
             latest.rejected = true;
         }

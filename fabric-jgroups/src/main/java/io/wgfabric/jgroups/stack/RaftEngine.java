@@ -60,7 +60,7 @@ final class RaftEngine {
     }
 
     /** Restores the replica from the snapshot and the committed entries, then starts both threads. */
-    void start(RaftCore core, WriteAheadLog storage, Replica target, PendingProposals proposals, FrameSender network)
+    void start(RaftCore core, WriteAheadLog storage, Replica target, RaftProposalTracker proposals, FrameSender network)
             throws IOException {
         LogApplier logApplier = new LogApplier(
                 target,

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * The Raft thread's main loop: passes queued events to the Raft core and executes the resulting effects. Each batch
  * needs one append and one sync. Any error stops the loop permanently.
  */
-final class RaftLoop implements Runnable, EffectRunner.Callbacks {
+final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
     private static final System.Logger LOG = System.getLogger(RaftLoop.class.getName());
     /** The snapshot chunk size, small enough for heartbeats to interleave with chunks on a slow link. */
     private static final int CHUNK_BYTES = 1 << 18;
@@ -59,10 +59,10 @@ final class RaftLoop implements Runnable, EffectRunner.Callbacks {
     private final String self;
     private final RaftCore core;
     private final WriteAheadLog wal;
-    private final EffectRunner runner;
+    private final RaftEffectRunner runner;
     private final RaftMailbox mailbox;
     private final FrameSender network;
-    private final PendingProposals proposals;
+    private final RaftProposalTracker proposals;
     private final LogApplier applier;
     private final Runnable onStatusChange;
     private final Consumer<Throwable> onFatalError;
@@ -76,14 +76,14 @@ final class RaftLoop implements Runnable, EffectRunner.Callbacks {
             WriteAheadLog wal,
             RaftMailbox mailbox,
             FrameSender network,
-            PendingProposals proposals,
+            RaftProposalTracker proposals,
             LogApplier applier,
             Runnable onStatusChange,
             Consumer<Throwable> onFatalError) {
         this.self = self;
         this.core = core;
         this.wal = wal;
-        this.runner = new EffectRunner(wal, CHUNK_BYTES, this);
+        this.runner = new RaftEffectRunner(wal, CHUNK_BYTES, this);
         this.mailbox = mailbox;
         this.network = network;
         this.proposals = proposals;
@@ -199,7 +199,7 @@ final class RaftLoop implements Runnable, EffectRunner.Callbacks {
         publishedState = current;
         sendingSnapshot = core.isSendingSnapshot();
         if (current.term() != previous.term() || !Objects.equals(current.leader(), previous.leader())) {
-            proposals.onLeadershipChanged(new PendingProposals.Leadership(current.term(), current.leader()));
+            proposals.onLeadershipChanged(new RaftProposalTracker.Leadership(current.term(), current.leader()));
         }
         if (current.hasStatusChange(previous)) {
             LOG.log(

@@ -6,7 +6,7 @@ import io.wgfabric.core.log.LogMetricsListener;
 import io.wgfabric.core.log.LogStatus;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
-import io.wgfabric.jgroups.net.ConnectionManager;
+import io.wgfabric.jgroups.net.RaftConnectionManager;
 import io.wgfabric.jgroups.net.FrameType;
 import io.wgfabric.jgroups.net.PeerAuthorizer;
 import io.wgfabric.jgroups.net.TransportConfig;
@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * A running Raft member, which creates its components and wires them together.
  *
  * <p>{@link RaftEngine} runs the {@code raft} and {@code apply} threads; the other threads belong to
- * {@link RaftExecutors} and to the event loop of {@link ConnectionManager}, which calls the listener methods.
+ * {@link RaftExecutors} and to the event loop of {@link RaftConnectionManager}, which calls the listener methods.
  */
-public final class RaftNode implements ConnectionManager.Listener {
+public final class RaftNode implements RaftConnectionManager.Listener {
     private static final System.Logger LOG = System.getLogger(RaftNode.class.getName());
     private static final long TIMER_MILLIS = 10;
 
@@ -47,10 +47,10 @@ public final class RaftNode implements ConnectionManager.Listener {
     private final RaftStorage storage;
     private final RaftEngine engine;
     private final PeerAuthorizer authorizer;
-    private final ConnectionManager connections;
+    private final RaftConnectionManager connections;
     private final JGroupsTransport transport;
     private final FabricRaftProtocol raft;
-    private final PendingProposals proposals;
+    private final RaftProposalTracker proposals;
     private final FrameDispatcher dispatcher;
     private final ClusterBootstrapper bootstrapper;
     private final ConnectivityReporter connectivity;
@@ -85,7 +85,7 @@ public final class RaftNode implements ConnectionManager.Listener {
         this.engine = new RaftEngine(self, settings, snapshotPolicy, mailbox, executors, this::halt);
         this.authorizer = new PeerAuthorizer(memberFilter, engine::configuration);
         long incarnation = new SecureRandom().nextLong() | 1; // never 0, which means no origin
-        this.connections = new ConnectionManager(
+        this.connections = new RaftConnectionManager(
                 transportConfig,
                 transportConfig.handshake(group, self, incarnation),
                 authorizer,
@@ -93,7 +93,7 @@ public final class RaftNode implements ConnectionManager.Listener {
                 this);
         this.transport = new JGroupsTransport(self, connections::send, authorizer);
         this.raft = new FabricRaftProtocol(self, new RaftProtocolAdapter(this, engine));
-        this.proposals = new PendingProposals(
+        this.proposals = new RaftProposalTracker(
                 self,
                 incarnation,
                 maxPending,
@@ -101,7 +101,7 @@ public final class RaftNode implements ConnectionManager.Listener {
                 mailbox,
                 executors::runCallback,
                 System::nanoTime,
-                () -> NoLeaderMessage.of(status()));
+                () -> NoLeaderMessageBuilder.of(status()));
         this.dispatcher = new FrameDispatcher(transport, authorizer, mailbox, proposals, executors, () -> replica);
         this.bootstrapper = new ClusterBootstrapper(self, connections, storage, engine::executeDiskTask);
         this.connectivity = new ConnectivityReporter(mailbox, connections);
@@ -234,15 +234,15 @@ public final class RaftNode implements ConnectionManager.Listener {
     }
 
     public CompletableFuture<Void> barrier(Duration timeout) {
-        return withTimer(proposals.query(PendingQuery.Kind.READ, "", timeout));
+        return withTimer(proposals.query(PendingLeaderQuery.Kind.READ, "", timeout));
     }
 
     public CompletableFuture<Void> addVoter(String id, Duration timeout) {
-        return withTimer(proposals.query(PendingQuery.Kind.ADD_VOTER, id, timeout));
+        return withTimer(proposals.query(PendingLeaderQuery.Kind.ADD_VOTER, id, timeout));
     }
 
     public CompletableFuture<Void> removeVoter(String id, Duration timeout) {
-        return withTimer(proposals.query(PendingQuery.Kind.REMOVE_VOTER, id, timeout));
+        return withTimer(proposals.query(PendingLeaderQuery.Kind.REMOVE_VOTER, id, timeout));
     }
 
     public CompletableFuture<Void> snapshot() {

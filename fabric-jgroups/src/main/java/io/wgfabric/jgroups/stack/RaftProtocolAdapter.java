@@ -42,7 +42,7 @@ final class RaftProtocolAdapter implements FabricRaftProtocol.Backend {
     /** Converts the sentinel array back to the null that the state machine returned. */
     @SuppressWarnings({"ReferenceEquality", "NullAway"})
     private static byte[] unwrapNull(byte[] result) {
-        return result == StateMachineReplica.NULL_RESULT ? null : result;
+        return result == JGroupsStateMachineAdapter.NULL_RESULT ? null : result;
     }
 
     @Override

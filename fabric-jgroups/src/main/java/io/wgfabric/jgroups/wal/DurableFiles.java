@@ -15,12 +15,12 @@ final class DurableFiles {
     /**
      * Replaces a file atomically: writes a temporary file, syncs it, renames it and syncs the directory, in that order.
      */
-    static void replace(Disk disk, String target, ByteBuffer... content) throws IOException {
+    static void replace(RaftDisk disk, String target, ByteBuffer... content) throws IOException {
         String temporary = target + TEMP_SUFFIX;
         if (disk.exists(temporary)) {
             disk.delete(temporary);
         }
-        try (Disk.File file = disk.create(temporary)) {
+        try (RaftDisk.File file = disk.create(temporary)) {
             for (ByteBuffer buffer : content) {
                 file.write(buffer);
             }
@@ -38,7 +38,7 @@ final class DurableFiles {
     }
 
     /** Returns the sorted names of the files with this suffix. */
-    static List<String> list(Disk disk, String suffix) throws IOException {
+    static List<String> list(RaftDisk disk, String suffix) throws IOException {
         List<String> names = new ArrayList<>();
         for (String name : disk.list()) {
             if (name.endsWith(suffix)) {

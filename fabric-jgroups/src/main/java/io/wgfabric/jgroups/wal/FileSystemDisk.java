@@ -13,8 +13,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A {@link Disk} backed by a file system directory, which is locked exclusively while open. */
-final class FileSystemDisk implements Disk {
+/** A {@link RaftDisk} backed by a file system directory, which is locked exclusively while open. */
+final class FileSystemDisk implements RaftDisk {
     private final Path directory;
     private final FileChannel lock;
 

@@ -16,14 +16,14 @@ final class HardStateFile {
     private static final int VOTED = 1;
     private static final int PROBATION = 2;
 
-    private final Disk disk;
+    private final RaftDisk disk;
     private final String file;
     private final String owner;
     private long term;
     private @Nullable String vote;
     private boolean probation;
 
-    private HardStateFile(Disk disk, String file, String owner) {
+    private HardStateFile(RaftDisk disk, String file, String owner) {
         this.disk = disk;
         this.file = file;
         this.owner = owner;
@@ -34,7 +34,7 @@ final class HardStateFile {
      *
      * @param owner identifies the owner of the data, such as cluster and member ID; must match on every open
      */
-    static HardStateFile open(Disk disk, String file, String owner) throws IOException {
+    static HardStateFile open(RaftDisk disk, String file, String owner) throws IOException {
         HardStateFile hardState = new HardStateFile(disk, file, owner);
         if (disk.exists(file)) {
             hardState.read();

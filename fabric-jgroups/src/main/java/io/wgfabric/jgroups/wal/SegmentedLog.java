@@ -10,7 +10,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An append-only log stored in numbered {@link SegmentFormat} files, with the live entries cached in memory. Every
+ * An append-only log stored in numbered {@link LogSegmentFormat} files, with the live entries cached in memory. Every
  * change is synced before the method returns; any write failure makes this object unusable. Not thread-safe.
  */
 final class SegmentedLog implements Closeable {
@@ -21,19 +21,19 @@ final class SegmentedLog implements Closeable {
     /** A segment file and the index before its first entry. */
     private record SegmentFile(long number, String file, long baseIndex) {}
 
-    private final Disk disk;
+    private final RaftDisk disk;
     private final long segmentBytes;
     private final List<SegmentFile> segments = new ArrayList<>();
     private final List<RaftEntry> entries = new ArrayList<>();
     private long baseIndex;
     private long baseTerm;
     private long commitIndex;
-    private Disk.@Nullable File current;
+    private RaftDisk.@Nullable File current;
     private long currentBytes;
     private int droppedBytes;
     private @Nullable IOException failure;
 
-    SegmentedLog(Disk disk, long segmentBytes) throws IOException {
+    SegmentedLog(RaftDisk disk, long segmentBytes) throws IOException {
         this.disk = disk;
         this.segmentBytes = segmentBytes;
         List<String> files = DurableFiles.list(disk, SUFFIX);
@@ -55,7 +55,7 @@ final class SegmentedLog implements Closeable {
      */
     private boolean hasTornFirstFrame(String newest) throws IOException {
         byte[] bytes = disk.read(newest);
-        return SegmentFormat.validFrameSize(bytes, 0) == 0 && SegmentFormat.isTorn(bytes, 0);
+        return LogSegmentFormat.validFrameSize(bytes, 0) == 0 && LogSegmentFormat.isTorn(bytes, 0);
     }
 
     private void load(String file, boolean last) throws IOException {
@@ -67,14 +67,14 @@ final class SegmentedLog implements Closeable {
         SegmentLoader loader = new SegmentLoader(file, number);
         int offset = 0;
         int end = 0;
-        int size = SegmentFormat.validFrameSize(bytes, 0);
+        int size = LogSegmentFormat.validFrameSize(bytes, 0);
         while (size > 0) {
-            SegmentFormat.replay(bytes, offset, size, loader);
-            end = size == SegmentFormat.SYNC_MARKER_BYTES ? offset : offset + size;
+            LogSegmentFormat.replay(bytes, offset, size, loader);
+            end = size == LogSegmentFormat.SYNC_MARKER_BYTES ? offset : offset + size;
             offset += size;
-            size = SegmentFormat.validFrameSize(bytes, offset);
+            size = LogSegmentFormat.validFrameSize(bytes, offset);
         }
-        if (offset == 0 || (offset < bytes.length && !(last && SegmentFormat.isTorn(bytes, offset)))) {
+        if (offset == 0 || (offset < bytes.length && !(last && LogSegmentFormat.isTorn(bytes, offset)))) {
             throw new CorruptDataException(path(file) + ": log is corrupt at offset " + offset);
         }
         if (last) {
@@ -96,13 +96,13 @@ final class SegmentedLog implements Closeable {
         if (!marked) {
             DurableFiles.replace(disk, file, ByteBuffer.wrap(bytes, 0, end));
         }
-        Disk.File output = disk.open(file, end);
+        RaftDisk.File output = disk.open(file, end);
         current = output;
         currentBytes = end;
         if (!marked) {
-            output.writeTrailer(SegmentFormat.syncMarker());
+            output.writeTrailer(LogSegmentFormat.syncMarker());
         }
-        if (SegmentFormat.version(bytes) < SegmentFormat.VERSION) {
+        if (LogSegmentFormat.version(bytes) < LogSegmentFormat.VERSION) {
             startSegment(lastIndex(), termAt(lastIndex()), false);
         }
     }
@@ -112,7 +112,7 @@ final class SegmentedLog implements Closeable {
     }
 
     /** Rebuilds the in-memory log from the records of one segment file. */
-    private final class SegmentLoader implements SegmentFormat.RecordVisitor {
+    private final class SegmentLoader implements LogSegmentFormat.RecordVisitor {
         private final String file;
         private final long number;
         private @Nullable String problem;
@@ -228,7 +228,7 @@ final class SegmentedLog implements Closeable {
         if (overwritesOlderSegment || currentBytes >= segmentBytes) {
             startSegment(first - 1, termAt(first - 1), false);
         }
-        write(SegmentFormat.entryFrame(
+        write(LogSegmentFormat.entryFrame(
                 batch, Math.min(commitHint, batch.get(batch.size() - 1).index())));
         dropFrom(first);
         entries.addAll(batch);
@@ -245,7 +245,7 @@ final class SegmentedLog implements Closeable {
         if (index <= segments.get(segments.size() - 1).baseIndex()) {
             startSegment(index - 1, termAt(index - 1), false);
         } else {
-            write(SegmentFormat.truncateFrame(index));
+            write(LogSegmentFormat.truncateFrame(index));
         }
         dropFrom(index);
     }
@@ -300,12 +300,12 @@ final class SegmentedLog implements Closeable {
             throw fail(e);
         }
         segments.add(new SegmentFile(number, file, index));
-        write(SegmentFormat.baseFrame(index, term, reset));
+        write(LogSegmentFormat.baseFrame(index, term, reset));
         disk.sync();
     }
 
     private void write(ByteBuffer frame) throws IOException {
-        Disk.File output = current;
+        RaftDisk.File output = current;
         if (failure != null || output == null) {
             throw new IOException(
                     "cannot write to the log in " + disk + ": it is closed or an earlier write failed", failure);
@@ -314,7 +314,7 @@ final class SegmentedLog implements Closeable {
             currentBytes += frame.remaining();
             output.write(frame);
             output.force(false);
-            output.writeTrailer(SegmentFormat.syncMarker());
+            output.writeTrailer(LogSegmentFormat.syncMarker());
         } catch (IOException e) {
             throw fail(e);
         }

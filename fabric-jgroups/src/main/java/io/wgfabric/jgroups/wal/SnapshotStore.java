@@ -29,14 +29,14 @@ public final class SnapshotStore {
      */
     public record StoredSnapshot(String file, SnapshotMeta meta, long dataOffset, long size, int checksum) {}
 
-    private final Disk disk;
+    private final RaftDisk disk;
     private volatile LogMetricsListener meter = LogMetricsListener.NONE;
     private volatile @Nullable StoredSnapshot latest;
     private volatile @Nullable StoredSnapshot pinned;
     /** The last snapshot that was read in full and matched its checksum. */
     private volatile @Nullable StoredSnapshot verified;
 
-    SnapshotStore(Disk disk) throws IOException {
+    SnapshotStore(RaftDisk disk) throws IOException {
         this.disk = disk;
         List<String> files = DurableFiles.list(disk, SUFFIX);
         if (!files.isEmpty()) {

@@ -1,7 +1,7 @@
 package io.wgfabric.jgroups.wal;
 
 import io.wgfabric.core.log.LogMetricsListener;
-import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.PersistentRaftState;
 import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
@@ -23,13 +23,13 @@ public final class WriteAheadLog implements Closeable {
     private static final String HARD_STATE_FILE = "vote";
     private static final String BOOTSTRAP_ID_FILE = "founding";
 
-    private final Disk disk;
+    private final RaftDisk disk;
     private final HardStateFile hardState;
     private final SegmentedLog log;
     private final SnapshotStore snapshots;
     private volatile LogMetricsListener meter = LogMetricsListener.NONE;
 
-    private WriteAheadLog(Disk disk, String owner, long segmentBytes) throws IOException {
+    private WriteAheadLog(RaftDisk disk, String owner, long segmentBytes) throws IOException {
         this.disk = disk;
         for (String tempFile : DurableFiles.list(disk, DurableFiles.TEMP_SUFFIX)) {
             disk.delete(tempFile); // left by a crash and never part of the state
@@ -54,7 +54,7 @@ public final class WriteAheadLog implements Closeable {
      */
     public static WriteAheadLog open(Path directory, String owner) throws IOException {
         WriteAheadLog wal = open(FileSystemDisk.open(directory), owner, SegmentedLog.SEGMENT_BYTES);
-        if (wal.log.droppedBytes() > SegmentFormat.SYNC_MARKER_BYTES) {
+        if (wal.log.droppedBytes() > LogSegmentFormat.SYNC_MARKER_BYTES) {
             LOG.log(
                     System.Logger.Level.INFO,
                     "Discarded {1} bytes of an unacknowledged write that a crash interrupted in {0}",
@@ -69,7 +69,7 @@ public final class WriteAheadLog implements Closeable {
      *
      * @param segmentBytes the size at which a new log segment is started
      */
-    public static WriteAheadLog open(Disk disk, String owner, long segmentBytes) throws IOException {
+    public static WriteAheadLog open(RaftDisk disk, String owner, long segmentBytes) throws IOException {
         try {
             return new WriteAheadLog(disk, owner, segmentBytes);
         } catch (IOException | RuntimeException e) {
@@ -105,11 +105,11 @@ public final class WriteAheadLog implements Closeable {
     }
 
     /** Returns the state from which the core starts. */
-    public PersistentState persistentState() {
+    public PersistentRaftState persistentState() {
         SnapshotStore.StoredSnapshot stored = snapshots.latest();
         // Only an interrupted bootstrap leaves an entry whose term has not been persisted yet.
         long lastTerm = log.termAt(log.lastIndex());
-        return new PersistentState(
+        return new PersistentRaftState(
                 Math.max(hardState.term(), lastTerm),
                 hardState.term() >= lastTerm ? hardState.vote() : null,
                 hardState.probation() && (hardState.term() >= lastTerm || stored != null),

@@ -41,7 +41,7 @@ final class PartitionTestCluster implements AutoCloseable {
     /**
      * The number of commands by which a member may lag and still count as up to date. Writes continue during the check.
      */
-    private static final int MAX_LAG = 2 * LoadGeneratingMember.BURST_SIZE;
+    private static final int MAX_LAG = 2 * LoadGeneratingRaftMember.BURST_SIZE;
 
     /**
      * The last status that a member reported.
@@ -65,11 +65,11 @@ final class PartitionTestCluster implements AutoCloseable {
 
     /** The test's handle on a member process. */
     private static final class MemberHandle {
-        private final NamespaceNetwork.HostProcess host;
+        private final NamespaceTestNetwork.HostProcess host;
         private final NavigableSet<Long> successes = new ConcurrentSkipListSet<>();
         private volatile MemberStatus state = MemberStatus.NONE;
 
-        MemberHandle(NamespaceNetwork.HostProcess host) {
+        MemberHandle(NamespaceTestNetwork.HostProcess host) {
             this.host = host;
             Thread reader = new Thread(this::read, "reader");
             reader.setDaemon(true);
@@ -113,7 +113,7 @@ final class PartitionTestCluster implements AutoCloseable {
         }
     }
 
-    private final NamespaceNetwork network;
+    private final NamespaceTestNetwork network;
     private final Map<Integer, MemberHandle> members = new TreeMap<>();
     private final List<NetworkLink> cut = new ArrayList<>();
 
@@ -133,13 +133,13 @@ final class PartitionTestCluster implements AutoCloseable {
     }
 
     private PartitionTestCluster() throws IOException {
-        network = new NamespaceNetwork();
+        network = new NamespaceTestNetwork();
     }
 
     private void start(Path directory, int count) throws Exception {
         TestCertificateAuthority ca = new TestCertificateAuthority("lines");
         for (int number = 1; number <= count; number++) {
-            String id = LoadGeneratingMember.id(number);
+            String id = LoadGeneratingRaftMember.id(number);
             ca.write(id, directory.resolve(id + ".p12"));
             List<String> program = List.of(
                     Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -149,7 +149,7 @@ final class PartitionTestCluster implements AutoCloseable {
                     "-Djava.net.preferIPv4Stack=true",
                     "-cp",
                     System.getProperty("java.class.path"),
-                    LoadGeneratingMember.class.getName(),
+                    LoadGeneratingRaftMember.class.getName(),
                     Integer.toString(number),
                     Integer.toString(count),
                     directory.toString());
@@ -218,8 +218,8 @@ final class PartitionTestCluster implements AutoCloseable {
         awaitCondition(() -> {
             MemberHandle leader = members.get(leader());
             if (leader != null && System.nanoTime() - nextAttempt.get() >= 0) {
-                leader.sendCommand(action + " " + LoadGeneratingMember.id(target));
-                nextAttempt.set(System.nanoTime() + LoadGeneratingMember.TIMEOUT.toNanos());
+                leader.sendCommand(action + " " + LoadGeneratingRaftMember.id(target));
+                nextAttempt.set(System.nanoTime() + LoadGeneratingRaftMember.TIMEOUT.toNanos());
             }
             return isConverged(voters);
         });
@@ -239,7 +239,7 @@ final class PartitionTestCluster implements AutoCloseable {
                 .filter(number -> 2
                                 * members.values().stream()
                                         .filter(member ->
-                                                field.apply(member.state).equals(LoadGeneratingMember.id(number)))
+                                                field.apply(member.state).equals(LoadGeneratingRaftMember.id(number)))
                                         .count()
                         > members.size())
                 .findFirst()
@@ -247,7 +247,7 @@ final class PartitionTestCluster implements AutoCloseable {
     }
 
     /** Cuts the given network links and measures the write outage over the given duration. The links stay cut. */
-    PartitionResult partition(List<NetworkLink> links, Duration duration, Duration limit) throws IOException {
+    NetworkPartitionResult partition(List<NetworkLink> links, Duration duration, Duration limit) throws IOException {
         awaitCondition(() -> leader() != 0);
         Set<Integer> ordering = new LinkedHashSet<>(List.of(leader()));
         if (coordinator() != 0) {
@@ -271,7 +271,7 @@ final class PartitionTestCluster implements AutoCloseable {
                 .mapToLong(entry -> entry.getValue().longestOutage(from, to))
                 .max()
                 .orElse(duration.toNanos());
-        PartitionResult result = new PartitionResult(members.size(), links, duration, Duration.ofNanos(outage), limit);
+        NetworkPartitionResult result = new NetworkPartitionResult(members.size(), links, duration, Duration.ofNanos(outage), limit);
         System.out.println(result);
         return result;
     }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests that writes continue when hosts are silently cut off from the network. The outage limit is far above what an
  * idle machine needs, but below the full partition duration, which is what a dead connection that blocks a live one
- * would cost. {@link PartitionSweepTest} measures the actual outages.
+ * would cost. {@link ExhaustiveNetworkPartitionTest} measures the actual outages.
  */
 @Tag("partitions")
 class SilentPartitionTest {
@@ -30,10 +30,10 @@ class SilentPartitionTest {
 
     @BeforeEach
     void requireNamespaces() {
-        assertEquals(Optional.empty(), NamespaceNetwork.missingPrerequisite());
+        assertEquals(Optional.empty(), NamespaceTestNetwork.missingPrerequisite());
     }
 
-    private static void assertPassed(PartitionResult... results) {
+    private static void assertPassed(NetworkPartitionResult... results) {
         assertEquals(
                 List.of(), Stream.of(results).filter(result -> !result.passed()).toList());
     }
@@ -41,12 +41,12 @@ class SilentPartitionTest {
     @Test
     void isolatedMemberDoesNotBlockWritesAndRejoins(@TempDir Path directory) throws Exception {
         try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, 3)) {
-            PartitionResult follower =
-                    cluster.partition(NetworkLink.allOf(PartitionResult.FOLLOWER, 3), PARTITION_DURATION, MAX_OUTAGE);
+            NetworkPartitionResult follower =
+                    cluster.partition(NetworkLink.allOf(NetworkPartitionResult.FOLLOWER, 3), PARTITION_DURATION, MAX_OUTAGE);
             Duration recoveryTime = cluster.heal();
             // The remaining two members now depend on the links that were just restored.
-            PartitionResult leader =
-                    cluster.partition(NetworkLink.allOf(PartitionResult.LEADER, 3), PARTITION_DURATION, MAX_OUTAGE);
+            NetworkPartitionResult leader =
+                    cluster.partition(NetworkLink.allOf(NetworkPartitionResult.LEADER, 3), PARTITION_DURATION, MAX_OUTAGE);
             assertPassed(follower, leader);
             assertTrue(
                     recoveryTime.compareTo(MAX_OUTAGE) < 0,

@@ -3,7 +3,7 @@
  * unplugged cable, there is no RST, FIN or error. The Raft transport must detect this itself, and waiting for a silent
  * host must not block the others.
  *
- * <p>These tests treat the log as a black box. {@link io.wgfabric.jgroups.partition.PartitionSweepTest} runs every
+ * <p>These tests treat the log as a black box. {@link io.wgfabric.jgroups.partition.ExhaustiveNetworkPartitionTest} runs every
  * partition pattern, and long partitions.
  */
 @NullMarked

@@ -138,7 +138,7 @@ class ElectionTimingTest {
     @Test
     void localPauseDoesNotCountTowardElectionTimeout() {
         for (RaftSettings settings : List.of(SETTINGS, FIXED)) {
-            PersistentState state = new PersistentState(
+            PersistentRaftState state = new PersistentRaftState(
                     1,
                     null,
                     false,

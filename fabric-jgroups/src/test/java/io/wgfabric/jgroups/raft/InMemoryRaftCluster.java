@@ -79,8 +79,8 @@ final class InMemoryRaftCluster {
         }
         RaftEntry initialConfiguration = RaftEntry.configuration(1, 1, VoterConfiguration.of(voters));
         for (String id : voters) {
-            PersistentState state =
-                    new PersistentState(1, null, false, SnapshotMeta.NONE, 0, 0, 0, List.of(initialConfiguration), 1);
+            PersistentRaftState state =
+                    new PersistentRaftState(1, null, false, SnapshotMeta.NONE, 0, 0, 0, List.of(initialConfiguration), 1);
             nodes.put(id, new SimulatedNode(new RaftCore(id, settings, random::nextLong, state)));
         }
     }
@@ -141,7 +141,7 @@ final class InMemoryRaftCluster {
 
     /** Starts a member with an empty disk, either as a new member or as one that has lost its data. */
     void startEmpty(String id) {
-        nodes.put(id, new SimulatedNode(new RaftCore(id, settings, random::nextLong, PersistentState.empty())));
+        nodes.put(id, new SimulatedNode(new RaftCore(id, settings, random::nextLong, PersistentRaftState.empty())));
         broadcastConnectivity();
     }
 

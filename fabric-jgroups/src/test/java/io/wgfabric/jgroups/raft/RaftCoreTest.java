@@ -34,11 +34,11 @@ class RaftCoreTest {
 
     private long now;
 
-    private static PersistentState state(long term, @Nullable String vote, RaftEntry... entries) {
-        return new PersistentState(term, vote, false, NO_SNAPSHOT, 0, 0, 0, List.of(entries), 0);
+    private static PersistentRaftState state(long term, @Nullable String vote, RaftEntry... entries) {
+        return new PersistentRaftState(term, vote, false, NO_SNAPSHOT, 0, 0, 0, List.of(entries), 0);
     }
 
-    private static RaftCore core(PersistentState state) {
+    private static RaftCore core(PersistentRaftState state) {
         return new RaftCore("a", SETTINGS, bound -> 0, state);
     }
 
@@ -92,7 +92,7 @@ class RaftCoreTest {
     }
 
     /** Returns a leader whose initial no-op entry has been acknowledged by member "b" and committed. */
-    private RaftCore establishedLeader(PersistentState state) {
+    private RaftCore establishedLeader(PersistentRaftState state) {
         RaftCore core = core(state);
         elect(core);
         receive(core, "b", new AppendResponse(core.term(), 0, true, core.lastIndex(), 0));
@@ -266,7 +266,7 @@ class RaftCoreTest {
 
     @Test
     void installsChunkedSnapshotWithItsConfiguration() {
-        RaftCore core = core(PersistentState.empty());
+        RaftCore core = core(PersistentRaftState.empty());
         SnapshotMeta meta = new SnapshotMeta(9, 3, ABC);
         int crc = checksum(new byte[] {1, 2, 3});
         receive(core, "b", new SnapshotRequest(3, 0, meta, 3, crc, 0, new byte[] {1, 2}));
@@ -282,7 +282,7 @@ class RaftCoreTest {
 
     @Test
     void requestsSnapshotAgainOnChecksumMismatch() {
-        RaftCore core = core(PersistentState.empty());
+        RaftCore core = core(PersistentRaftState.empty());
         SnapshotMeta meta = new SnapshotMeta(9, 3, ABC);
         int crc = checksum(new byte[] {1, 2, 3});
         receive(core, "b", new SnapshotRequest(3, 0, meta, 3, crc, 0, new byte[] {1, 2}));
@@ -297,7 +297,7 @@ class RaftCoreTest {
 
     @Test
     void learnerNeverCampaigns() {
-        RaftCore core = core(PersistentState.empty());
+        RaftCore core = core(PersistentRaftState.empty());
         step(core);
         now += 10 * SETTINGS.electionMillis();
         RaftEffects effects = step(core);
@@ -310,7 +310,7 @@ class RaftCoreTest {
     void usesSnapshotConfigurationForQuorumAfterRestart() {
         // The cluster grew from one to three voters and took a snapshot. Restarted alone, the first member must not
         // elect itself.
-        RaftCore core = core(new PersistentState(3, null, false, new SnapshotMeta(9, 3, ABC), 1, 9, 3, List.of(), 9));
+        RaftCore core = core(new PersistentRaftState(3, null, false, new SnapshotMeta(9, 3, ABC), 1, 9, 3, List.of(), 9));
         step(core);
         now += 10 * SETTINGS.electionMillis();
         step(core);
@@ -437,7 +437,7 @@ class RaftCoreTest {
     @Test
     void sendsSnapshotToFollowerBehindCompactedLog() {
         SnapshotMeta meta = new SnapshotMeta(9, 1, ABC);
-        RaftCore core = core(new PersistentState(1, null, false, meta, 5, 9, 1, List.of(), 9));
+        RaftCore core = core(new PersistentRaftState(1, null, false, meta, 5, 9, 1, List.of(), 9));
         elect(core);
         RaftEffects effects = receive(core, "c", new AppendResponse(2, 0, false, 9, 3));
         assertEquals(1, effects.chunks().size());
@@ -460,7 +460,7 @@ class RaftCoreTest {
         AppendRequest probe = (AppendRequest) messagesTo("b", effects).get(0);
         assertEquals(0, probe.previousIndex());
         assertEquals(2, probe.entries().size());
-        RaftCore empty = core(PersistentState.empty());
+        RaftCore empty = core(PersistentRaftState.empty());
         assertEquals(
                 new VoteResponse(5, false, false),
                 onlyMessageTo("b", receive(empty, "b", new VoteRequest(5, false, false, 9, 4))));

@@ -61,9 +61,9 @@ final class RaftTranscriptTest {
                 List<String> voters = List.of(id.split(",", -1));
                 List<RaftEntry> log = List.of(RaftEntry.configuration(1, 1, VoterConfiguration.of(voters)));
                 voters.forEach(
-                        voter -> start(voter, new PersistentState(1, null, false, SnapshotMeta.NONE, 0, 0, 0, log, 1)));
+                        voter -> start(voter, new PersistentRaftState(1, null, false, SnapshotMeta.NONE, 0, 0, 0, log, 1)));
             }
-            case "start-empty" -> start(id, PersistentState.empty());
+            case "start-empty" -> start(id, PersistentRaftState.empty());
             case "wait" -> now += Long.parseLong(id);
             case "tick" -> step(id);
             case "propose" -> step(id, new RaftEvent.Proposal(core(id).term(), id, 1, now, new byte[1]));
@@ -82,7 +82,7 @@ final class RaftTranscriptTest {
     }
 
     /** Starts the Raft core of one member. Members later in the alphabet get longer election timeouts. */
-    private void start(String id, PersistentState state) {
+    private void start(String id, PersistentRaftState state) {
         cores.put(id, new RaftCore(id, SETTINGS, bound -> bound * (id.charAt(0) - 'a') / 4, state));
         cores.keySet().forEach(member -> step(member, new RaftEvent.ConnectivityChanged(Set.copyOf(cores.keySet()))));
     }

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.scenario.ScenarioNetwork.MessageType;
+import io.wgfabric.jgroups.scenario.RaftScenarioNetwork.MessageType;
 import org.junit.jupiter.api.Test;
 
 /** Tests leader election scenarios. Section numbers refer to Ongaro's dissertation. */
-class ElectionScenariosTest extends ScenarioTestBase {
+class ElectionScenariosTest extends RaftScenarioTestBase {
 
     /**
      * Verifies that the first member alone is not a quorum after it takes a snapshot and restarts. The quorum is
@@ -24,8 +24,8 @@ class ElectionScenariosTest extends ScenarioTestBase {
         cluster().elect("B", "C");
         cluster().restart("A");
         cluster().elect("A");
-        ClientRequest minorityWrite = cluster().propose("A", "alone");
-        ClientRequest majorityWrite = cluster().propose("B", "both");
+        ScenarioClientRequest minorityWrite = cluster().propose("A", "alone");
+        ScenarioClientRequest majorityWrite = cluster().propose("B", "both");
         cluster().advance(1000);
         cluster().verify();
         assertFalse(minorityWrite.isAcknowledged());
@@ -41,7 +41,7 @@ class ElectionScenariosTest extends ScenarioTestBase {
         cluster().bootstrap("A", "B", "C");
         cluster().write("before");
         cluster().hold("A", ANY, MessageType.APPEND);
-        ClientRequest tail = cluster().propose("A", "tail");
+        ScenarioClientRequest tail = cluster().propose("A", "tail");
         cluster().deliver();
         cluster().crash("A");
         cluster().isolate("A");
@@ -170,7 +170,7 @@ class ElectionScenariosTest extends ScenarioTestBase {
         cluster().write("before");
         cluster().heal();
         cluster().isolate("B", "C", "F");
-        ClientRequest majority = cluster().propose("A", "majority");
+        ScenarioClientRequest majority = cluster().propose("A", "majority");
         cluster().deliver();
         assertTrue(majority.isAcknowledged());
         String leader = cluster().elect("B", "C", "F");

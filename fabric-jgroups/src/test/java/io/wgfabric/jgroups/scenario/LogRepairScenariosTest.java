@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.scenario.ScenarioNetwork.MessageType;
+import io.wgfabric.jgroups.scenario.RaftScenarioNetwork.MessageType;
 import org.junit.jupiter.api.Test;
 
 /** Tests scenarios in which divergent Raft logs must converge. Section numbers refer to Ongaro's dissertation. */
-class LogRepairScenariosTest extends ScenarioTestBase {
+class LogRepairScenariosTest extends RaftScenarioTestBase {
 
     /** Gives member A log entries that no other member has, then elects member B as the leader. */
     private void createStaleSuffix(String... tail) {
@@ -34,7 +34,7 @@ class LogRepairScenariosTest extends ScenarioTestBase {
         createStaleSuffix("tail");
         cluster().advance(3000);
         cluster().hold("B", "A", MessageType.APPEND);
-        ClientRequest written = cluster().propose("B", "written");
+        ScenarioClientRequest written = cluster().propose("B", "written");
         cluster().deliver();
         assertTrue(written.isAcknowledged());
         cluster().stopHolding();
@@ -62,7 +62,7 @@ class LogRepairScenariosTest extends ScenarioTestBase {
         cluster().hold("B", "C", MessageType.APPEND);
         cluster().advance(3000);
         cluster().hold("B", "A", MessageType.APPEND);
-        ClientRequest written = cluster().propose("B", "written");
+        ScenarioClientRequest written = cluster().propose("B", "written");
         cluster().deliver();
         cluster().stopHolding();
         cluster().dropHeld("B", "A");
@@ -85,7 +85,7 @@ class LogRepairScenariosTest extends ScenarioTestBase {
         createStaleSuffix("tail");
         cluster().hold("B", "A", MessageType.APPEND);
         cluster().advance(100);
-        ClientRequest written = cluster().propose("B", "written");
+        ScenarioClientRequest written = cluster().propose("B", "written");
         cluster().deliver();
         assertTrue(written.isAcknowledged());
         cluster().stopHolding();
@@ -138,7 +138,7 @@ class LogRepairScenariosTest extends ScenarioTestBase {
         cluster().hold("B", "A", MessageType.ENTRIES);
         cluster().hold("B", "C", MessageType.APPEND);
         cluster().advance(1000);
-        ClientRequest written = cluster().propose("B", "written");
+        ScenarioClientRequest written = cluster().propose("B", "written");
         cluster().advance(400);
         assertFalse(written.isAcknowledged());
         cluster().verify();

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.scenario.ScenarioNetwork.MessageType;
+import io.wgfabric.jgroups.scenario.RaftScenarioNetwork.MessageType;
 import org.junit.jupiter.api.Test;
 
 /** Tests membership change scenarios. Section numbers refer to Ongaro's dissertation. */
-class MembershipScenariosTest extends ScenarioTestBase {
+class MembershipScenariosTest extends RaftScenarioTestBase {
 
     /** Verifies that acknowledgments from a removed member do not count toward a quorum (section 4.1). */
     @Test
@@ -19,7 +19,7 @@ class MembershipScenariosTest extends ScenarioTestBase {
         cluster().deliver();
         cluster().hold("A", "B", MessageType.APPEND);
         cluster().hold("A", "C", MessageType.APPEND);
-        ClientRequest later = cluster().propose("A", "later");
+        ScenarioClientRequest later = cluster().propose("A", "later");
         cluster().deliver();
         cluster().release("E", "A", MessageType.RESPONSE);
         cluster().release("B", "A", MessageType.RESPONSE);
@@ -54,7 +54,7 @@ class MembershipScenariosTest extends ScenarioTestBase {
         cluster()
                 .runUntil(() -> !cluster().member("B").voters().contains("A")
                         || cluster().changeMembership("B", "A", false).isAcknowledged());
-        ClientRequest write = cluster().propose("B", "one");
+        ScenarioClientRequest write = cluster().propose("B", "one");
         cluster().advance(2200);
         assertTrue(write.isAcknowledged());
         cluster().isolate("B", "D");
@@ -113,7 +113,7 @@ class MembershipScenariosTest extends ScenarioTestBase {
     }
 
     private void leaveAndStop(String id) {
-        ClientRequest request = cluster().leave(id);
+        ScenarioClientRequest request = cluster().leave(id);
         assertTrue(request.isAcknowledged(), request.toString());
         cluster().crash(id);
     }

@@ -9,10 +9,10 @@ import java.util.List;
 /** The state machine of one scenario member, which records the applied commands in order. */
 final class RecordingStateMachine {
     private final String memberId;
-    private final InvariantChecker checker;
+    private final RaftInvariantChecker checker;
     private final List<String> commands = new ArrayList<>();
 
-    RecordingStateMachine(String memberId, InvariantChecker checker) {
+    RecordingStateMachine(String memberId, RaftInvariantChecker checker) {
         this.memberId = memberId;
         this.checker = checker;
     }

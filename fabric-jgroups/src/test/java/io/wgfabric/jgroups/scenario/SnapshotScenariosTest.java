@@ -2,11 +2,11 @@ package io.wgfabric.jgroups.scenario;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.scenario.ScenarioNetwork.MessageType;
+import io.wgfabric.jgroups.scenario.RaftScenarioNetwork.MessageType;
 import org.junit.jupiter.api.Test;
 
 /** Tests snapshot and log compaction scenarios. Section numbers refer to Ongaro's dissertation. */
-class SnapshotScenariosTest extends ScenarioTestBase {
+class SnapshotScenariosTest extends RaftScenarioTestBase {
 
     /**
      * Verifies that log compaction on the leader does not make a follower truncate its log. A leader that does not know
@@ -16,13 +16,13 @@ class SnapshotScenariosTest extends ScenarioTestBase {
     void s11_leaderCompactionDoesNotTruncateFollowerLog() {
         cluster().bootstrap("A", "B", "C");
         cluster().hold(ANY, "A", MessageType.RESPONSE);
-        ClientRequest one = cluster().propose("A", "one");
-        ClientRequest two = cluster().propose("A", "two");
+        ScenarioClientRequest one = cluster().propose("A", "one");
+        ScenarioClientRequest two = cluster().propose("A", "two");
         cluster().deliver();
         cluster().release(ANY, "A", MessageType.RESPONSE);
         cluster().stopHolding();
         cluster().hold("A", "B", MessageType.APPEND);
-        ClientRequest three = cluster().propose("A", "three");
+        ScenarioClientRequest three = cluster().propose("A", "three");
         cluster().deliver();
         assertTrue(one.isAcknowledged() && two.isAcknowledged() && three.isAcknowledged());
         cluster().stopHolding();
@@ -54,7 +54,7 @@ class SnapshotScenariosTest extends ScenarioTestBase {
         cluster().releaseFirst("A", "B", MessageType.SNAPSHOT);
         cluster().stopHolding();
         cluster().deliver();
-        ClientRequest two = cluster().propose("A", "two");
+        ScenarioClientRequest two = cluster().propose("A", "two");
         cluster().advance(200);
         assertTrue(two.isAcknowledged());
         cluster().release("A", "B", MessageType.SNAPSHOT);

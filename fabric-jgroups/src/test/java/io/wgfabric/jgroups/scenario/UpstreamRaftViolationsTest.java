@@ -26,11 +26,11 @@ class UpstreamRaftViolationsTest {
     @TestFactory
     Stream<DynamicTest> upstreamViolatesExpectedInvariants(
             @TempDir(factory = TmpfsTempDirFactory.class) Path directory) {
-        Class<? extends ScenarioTestBase> elections = ElectionScenariosTest.class;
-        Class<? extends ScenarioTestBase> logs = LogRepairScenariosTest.class;
-        Class<? extends ScenarioTestBase> snapshots = SnapshotScenariosTest.class;
-        Class<? extends ScenarioTestBase> membership = MembershipScenariosTest.class;
-        Class<? extends ScenarioTestBase> faults = FaultScenariosTest.class;
+        Class<? extends RaftScenarioTestBase> elections = ElectionScenariosTest.class;
+        Class<? extends RaftScenarioTestBase> logs = LogRepairScenariosTest.class;
+        Class<? extends RaftScenarioTestBase> snapshots = SnapshotScenariosTest.class;
+        Class<? extends RaftScenarioTestBase> membership = MembershipScenariosTest.class;
+        Class<? extends RaftScenarioTestBase> faults = RaftFaultScenariosTest.class;
         return Stream.of(
                 expectViolations(
                         directory,
@@ -65,19 +65,19 @@ class UpstreamRaftViolationsTest {
     @Tag("host")
     DynamicTest upstreamDivergesOnFullDisk(@TempDir(factory = TmpfsTempDirFactory.class) Path directory) {
         return expectViolations(
-                directory, FaultScenariosTest.class, "s18_partialWriteOnFullDisk", ViolationType.DIVERGED);
+                directory, RaftFaultScenariosTest.class, "s18_partialWriteOnFullDisk", ViolationType.DIVERGED);
     }
 
     private static DynamicTest expectViolations(
-            Path directory, Class<? extends ScenarioTestBase> testClass, String prefix, ViolationType... types) {
+            Path directory, Class<? extends RaftScenarioTestBase> testClass, String prefix, ViolationType... types) {
         List<Method> matches = Arrays.stream(testClass.getDeclaredMethods())
                 .filter(method -> method.getName().startsWith(prefix) && method.isAnnotationPresent(Test.class))
                 .toList();
         assertEquals(1, matches.size(), prefix);
         Method scenario = matches.get(0);
         return DynamicTest.dynamicTest(scenario.getName(), () -> {
-            ScenarioTestBase instance = testClass.getDeclaredConstructor().newInstance();
-            instance.init(directory.resolve(prefix), UpstreamScenarioMember::new);
+            RaftScenarioTestBase instance = testClass.getDeclaredConstructor().newInstance();
+            instance.init(directory.resolve(prefix), JGroupsRaftScenarioMember::new);
             try {
                 InvariantViolationError violation = runScenario(instance, scenario);
                 assertTrue(violation.types().containsAll(List.of(types)), violation.toString());
@@ -87,7 +87,7 @@ class UpstreamRaftViolationsTest {
         });
     }
 
-    private static InvariantViolationError runScenario(ScenarioTestBase instance, Method scenario) throws Throwable {
+    private static InvariantViolationError runScenario(RaftScenarioTestBase instance, Method scenario) throws Throwable {
         PrintStream err = System.err;
         System.setErr(new PrintStream(
                 OutputStream.nullOutputStream())); // jgroups-raft prints the exceptions that it swallows
@@ -107,9 +107,9 @@ class UpstreamRaftViolationsTest {
     /** Verifies that in jgroups-raft, a request forwarded to a leader that then crashes never completes. */
     @Test
     void s20_forwardedRequestHangsAfterLeaderCrash(@TempDir(factory = TmpfsTempDirFactory.class) Path directory) {
-        try (ScenarioCluster cluster = new ScenarioCluster(directory, UpstreamScenarioMember::new)) {
+        try (RaftScenarioCluster cluster = new RaftScenarioCluster(directory, JGroupsRaftScenarioMember::new)) {
             cluster.bootstrap("A", "B", "C");
-            ClientRequest forwarded = cluster.propose("B", "forwarded");
+            ScenarioClientRequest forwarded = cluster.propose("B", "forwarded");
             cluster.crash("A");
             cluster.elect("B", "C");
             cluster.advance(60_000);

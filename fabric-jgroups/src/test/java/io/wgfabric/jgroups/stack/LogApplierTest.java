@@ -189,7 +189,7 @@ class LogApplierTest {
     }
 
     private LogApplier applier(WriteAheadLog wal, Executor writer) {
-        PendingProposals proposals = new PendingProposals(
+        RaftProposalTracker proposals = new RaftProposalTracker(
                 "a", 7, 10, (member, frame) -> true, mailbox, Runnable::run, System::nanoTime, () -> "no quorum");
         return new LogApplier(
                 blockingReplica,

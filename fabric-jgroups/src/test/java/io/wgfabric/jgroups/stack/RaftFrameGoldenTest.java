@@ -33,8 +33,8 @@ class RaftFrameGoldenTest {
                 "Consensus", new RaftFrame.ConsensusMessage(new RaftMessage.TimeoutNow(5)),
                 "Forward", new RaftFrame.ForwardedProposal(5, 6, 7, bytes),
                 "Refused", new RaftFrame.ProposalRejection(5, 7),
-                "Ask", new RaftFrame.QueryRequest(7, PendingQuery.Kind.ADD_VOTER, "nü2"),
-                "Ask-read", new RaftFrame.QueryRequest(7, PendingQuery.Kind.READ, ""),
+                "Ask", new RaftFrame.QueryRequest(7, PendingLeaderQuery.Kind.ADD_VOTER, "nü2"),
+                "Ask-read", new RaftFrame.QueryRequest(7, PendingLeaderQuery.Kind.READ, ""),
                 "Told", new RaftFrame.QueryResponse(7, null, 9),
                 "Told-refusal", new RaftFrame.QueryResponse(7, RejectReason.NOT_READY, 0),
                 "Datagram", new RaftFrame.Datagram(bytes)));
@@ -64,7 +64,7 @@ class RaftFrameGoldenTest {
     void wireCodesAreStable() {
         assertEquals(
                 List.of("READ 1", "ADD_VOTER 2", "REMOVE_VOTER 3"),
-                Arrays.stream(PendingQuery.Kind.values())
+                Arrays.stream(PendingLeaderQuery.Kind.values())
                         .map(kind -> kind + " " + kind.code())
                         .toList());
         assertEquals(

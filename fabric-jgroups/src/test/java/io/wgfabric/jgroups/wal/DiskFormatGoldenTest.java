@@ -42,7 +42,7 @@ class DiskFormatGoldenTest {
     private Path directory;
 
     @SuppressWarnings("NullAway.Init")
-    private Disk disk;
+    private RaftDisk disk;
 
     @BeforeEach
     void setUp() throws IOException {

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.PersistentRaftState;
 import io.wgfabric.jgroups.raft.RaftEffects.HardState;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
@@ -65,7 +65,7 @@ class WriteAheadLogTest {
             wal.append(commands(5, 6, 4), 4);
         }
         try (WriteAheadLog wal = open()) {
-            PersistentState loaded = wal.persistentState();
+            PersistentRaftState loaded = wal.persistentState();
             assertEquals(4, loaded.term(), "the restored term must be at least the term of the last entry");
             assertEquals(
                     List.of(2L, 2L, 2L, 3L, 4L, 4L),
@@ -87,7 +87,7 @@ class WriteAheadLogTest {
             wal.forceSingleVoter("a");
         }
         try (WriteAheadLog wal = open()) {
-            PersistentState loaded = wal.persistentState();
+            PersistentRaftState loaded = wal.persistentState();
             assertEquals(10, loaded.term());
             assertNull(loaded.vote());
             assertEquals(4, loaded.entries().size());
@@ -125,7 +125,7 @@ class WriteAheadLogTest {
             wal.append(commands(3, 4, 1), 0);
         }
         byte[] extended = Files.readAllBytes(file);
-        for (int length = original.length; length < extended.length - SegmentFormat.SYNC_MARKER_BYTES; length += 7) {
+        for (int length = original.length; length < extended.length - LogSegmentFormat.SYNC_MARKER_BYTES; length += 7) {
             byte[] torn = new byte[length];
             System.arraycopy(extended, 0, torn, 0, length);
             Files.write(file, torn);
@@ -162,7 +162,7 @@ class WriteAheadLogTest {
         }
         Path file = lastSegment();
         byte[] original = withoutSyncMarker(Files.readAllBytes(file));
-        int frameStart = synced.length - SegmentFormat.SYNC_MARKER_BYTES;
+        int frameStart = synced.length - LogSegmentFormat.SYNC_MARKER_BYTES;
         for (int missing = 1; missing < 1 << 5; missing++) {
             byte[] zeros = original.clone();
             byte[] garbage = original.clone();
@@ -189,7 +189,7 @@ class WriteAheadLogTest {
     }
 
     private static byte[] withoutSyncMarker(byte[] segment) {
-        return Arrays.copyOf(segment, segment.length - SegmentFormat.SYNC_MARKER_BYTES);
+        return Arrays.copyOf(segment, segment.length - LogSegmentFormat.SYNC_MARKER_BYTES);
     }
 
     @Test
@@ -219,7 +219,7 @@ class WriteAheadLogTest {
             byte[] corrupt = original.clone();
             corrupt[offset] ^= 0x10;
             Files.write(file, corrupt);
-            if (offset < original.length - SegmentFormat.SYNC_MARKER_BYTES) {
+            if (offset < original.length - LogSegmentFormat.SYNC_MARKER_BYTES) {
                 IOException failure = assertThrows(IOException.class, this::open, "bit flipped at offset " + offset);
                 assertTrue(String.valueOf(failure.getMessage()).contains("rejoin the cluster"), failure.getMessage());
             } else {
@@ -287,7 +287,7 @@ class WriteAheadLogTest {
             wal.append(commands(11, 12, 2), 11);
         }
         try (WriteAheadLog wal = open()) {
-            PersistentState loaded = wal.persistentState();
+            PersistentRaftState loaded = wal.persistentState();
             assertEquals(new SnapshotMeta(8, 1, ABC), loaded.snapshot());
             assertEquals(12, loaded.baseIndex() + loaded.entries().size());
             SnapshotStore.StoredSnapshot stored = wal.snapshots().latest();
@@ -414,7 +414,7 @@ class WriteAheadLogTest {
             Files.write(second, contents);
         }
         try (WriteAheadLog wal = open()) {
-            PersistentState loaded = wal.persistentState();
+            PersistentRaftState loaded = wal.persistentState();
             assertEquals(5, loaded.baseIndex() + loaded.entries().size());
             assertEquals(2, loaded.entries().get(loaded.entries().size() - 1).term());
         }

@@ -500,7 +500,7 @@ public final class FabricClient {
         return response.path("stale").asBoolean(false);
     }
 
-    /** Decodes with data binding, because {@code RecordCodec} does not support unwrapped components. */
+    /** Decodes with data binding, because {@code JsonRecordCodec} does not support unwrapped components. */
     private static <T> T decode(JsonNode json, Class<T> type) {
         return READER.forType(type).readValue(json);
     }

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.client;
 
 import io.wgfabric.agent.client.ControlClient;
-import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
 import io.wgfabric.manager.storage.OperatorFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,7 +17,7 @@ final class OperatorConnection {
     OperatorConnection(Path file) throws IOException {
         this.file = file;
         contents = OperatorFile.read(file).refreshIfDue(file);
-        client = ManagerClients.forOperator(file);
+        client = ManagerApiClientFactory.forOperator(file);
     }
 
     /** Returns the client, reconnecting if the file has changed. */
@@ -25,7 +25,7 @@ final class OperatorConnection {
         try {
             OperatorFile current = OperatorFile.read(file).refreshIfDue(file);
             if (!current.equals(contents)) {
-                client = ManagerClients.forOperator(file);
+                client = ManagerApiClientFactory.forOperator(file);
                 contents = current;
             }
             return client;
@@ -35,6 +35,6 @@ final class OperatorConnection {
     }
 
     synchronized void saveManagers(List<String> addresses) {
-        ManagerClients.updateManagerAddresses(file, addresses);
+        ManagerApiClientFactory.updateManagerAddresses(file, addresses);
     }
 }

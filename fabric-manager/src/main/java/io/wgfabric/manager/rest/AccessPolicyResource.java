@@ -21,9 +21,9 @@ import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionsResponse;
 import io.wgfabric.core.wire.ApiResponses.UnfilteredNode;
-import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
-import io.wgfabric.manager.rest.routing.RouteSupport;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -38,10 +38,10 @@ final class AccessPolicyResource {
     private static final AccessPolicy ALLOW_ALL =
             new AccessPolicy(null, List.of(new AccessRule(List.of(Selector.ANY), List.of(Selector.ANY), null)), null);
 
-    private final ManagerContext context;
-    private final RouteSupport support;
+    private final RestApiContext context;
+    private final RestEndpointHelper support;
 
-    AccessPolicyResource(ManagerContext context, RouteSupport support) {
+    AccessPolicyResource(RestApiContext context, RestEndpointHelper support) {
         this.context = context;
         this.support = support;
     }
@@ -121,12 +121,12 @@ final class AccessPolicyResource {
     /**
      * Parses and validates the access policy in the request body.
      *
-     * @throws ProblemException if the policy is invalid, regardless of which nodes exist
+     * @throws ProblemDetailsException if the policy is invalid, regardless of which nodes exist
      */
     private static AccessPolicy parsePolicy(RestExchange exchange) {
-        AccessPolicy policy = RouteSupport.parseBody(exchange, AccessPolicy.class);
+        AccessPolicy policy = RestEndpointHelper.parseBody(exchange, AccessPolicy.class);
         policy.validationError().ifPresent(problem -> {
-            throw RouteSupport.invalid(problem.toString());
+            throw RestEndpointHelper.invalid(problem.toString());
         });
         return policy;
     }
@@ -153,7 +153,7 @@ final class AccessPolicyResource {
         List<String> failures =
                 new PolicyEvaluator(policy, nodes(context.fabric().view())).runTests();
         if (!failures.isEmpty()) {
-            throw RouteSupport.invalid(
+            throw RestEndpointHelper.invalid(
                     "access policy failed its tests and was not applied: " + String.join("; ", failures));
         }
         submit(exchange, policy);
@@ -168,7 +168,7 @@ final class AccessPolicyResource {
      * because the effect is computed against the version preceding the one that the command created.
      */
     private void submit(RestExchange exchange, @Nullable AccessPolicy policy) {
-        RequestId requestId = RouteSupport.requestId(exchange);
+        RequestId requestId = RestEndpointHelper.requestId(exchange);
         support.respondAsync(
                 exchange,
                 context.fabric().submit(exchange.caller().actor(), requestId, new Command.SetPolicy(policy)),
@@ -196,7 +196,7 @@ final class AccessPolicyResource {
         try {
             ports = PortRange.parse(requiredParam(exchange, "port"));
         } catch (IllegalArgumentException e) {
-            throw RouteSupport.invalid("invalid query parameter 'port': " + e.getMessage());
+            throw RestEndpointHelper.invalid("invalid query parameter 'port': " + e.getMessage());
         }
         support.respondToRead(exchange, support.readLatest(), read -> explain(read.view(), from, to, ports));
     }
@@ -242,7 +242,7 @@ final class AccessPolicyResource {
         try {
             return FlowEndpoint.of(Prefix.parse(text));
         } catch (IllegalArgumentException e) {
-            throw RouteSupport.invalid(String.valueOf(e.getMessage()));
+            throw RestEndpointHelper.invalid(String.valueOf(e.getMessage()));
         }
     }
 
@@ -250,6 +250,6 @@ final class AccessPolicyResource {
         return Stream.ofNullable(exchange.queryParam(name))
                 .filter(value -> !value.isBlank())
                 .findFirst()
-                .orElseThrow(() -> RouteSupport.invalid("query parameter '" + name + "' is required"));
+                .orElseThrow(() -> RestEndpointHelper.invalid("query parameter '" + name + "' is required"));
     }
 }

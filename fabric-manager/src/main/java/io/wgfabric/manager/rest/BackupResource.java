@@ -2,9 +2,9 @@ package io.wgfabric.manager.rest;
 
 import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
-import io.wgfabric.manager.rest.routing.RouteSupport;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import java.util.concurrent.Semaphore;
 
 /** Handles {@code GET /v1/backup}: returns an encrypted copy of the latest quorum-confirmed state. */
@@ -12,17 +12,17 @@ final class BackupResource {
     /** A semaphore that allows only one backup at a time. Each backup uses several times the state's size in memory. */
     private final Semaphore permit = new Semaphore(1);
 
-    private final ManagerContext context;
-    private final RouteSupport support;
+    private final RestApiContext context;
+    private final RestEndpointHelper support;
 
-    BackupResource(ManagerContext context, RouteSupport support) {
+    BackupResource(RestApiContext context, RestEndpointHelper support) {
         this.context = context;
         this.support = support;
     }
 
     void backup(RestExchange exchange) {
         if (!permit.tryAcquire()) {
-            throw new ProblemException(503, ProblemType.OVERLOADED, "another backup is in progress; retry later");
+            throw new ProblemDetailsException(503, ProblemType.OVERLOADED, "another backup is in progress; retry later");
         }
         support.respondWithBytes(exchange, context.fabric().freshState(), this::seal, permit::release);
     }

@@ -3,36 +3,36 @@ package io.wgfabric.manager.rest;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.manager.CertificateIssuer;
 import io.wgfabric.core.wire.CertificateRequest;
-import io.wgfabric.manager.rest.routing.Caller;
+import io.wgfabric.manager.rest.routing.ApiCaller;
 import io.wgfabric.manager.rest.routing.RestExchange;
-import io.wgfabric.manager.rest.routing.RouteSupport;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import java.security.cert.X509Certificate;
 
 /** REST endpoint at which a member renews its certificate. */
 final class CertificateResource {
     private final CertificateIssuer issuer;
 
-    CertificateResource(ManagerContext context) {
+    CertificateResource(RestApiContext context) {
         issuer = new CertificateIssuer(context.keyring(), context.clock());
     }
 
     void renew(RestExchange exchange) {
-        CertificateRequest request = RouteSupport.parseBody(exchange, CertificateRequest.class);
+        CertificateRequest request = RestEndpointHelper.parseBody(exchange, CertificateRequest.class);
         X509Certificate[] chain = exchange.request().certificates();
         if (chain == null) {
             throw new IllegalStateException("member was authenticated without a certificate");
         }
         exchange.header("Cache-Control", "no-store");
-        RouteSupport.sendJson(
+        RestEndpointHelper.sendJson(
                 exchange, 200, issuer.renew(node(exchange), chain[0].getPublicKey(), request.certificateRequest()));
     }
 
     private static Node node(RestExchange exchange) {
-        Caller caller = exchange.caller();
-        if (caller instanceof Caller.Member member) {
+        ApiCaller caller = exchange.caller();
+        if (caller instanceof ApiCaller.Member member) {
             return member.node();
         }
-        if (caller instanceof Caller.ExpiredMember expired) {
+        if (caller instanceof ApiCaller.ExpiredMember expired) {
             return expired.node();
         }
         throw new IllegalStateException("only cluster members can renew a certificate");

@@ -15,9 +15,9 @@ import io.wgfabric.core.wire.DeviceMessages.DeviceJoinRequest;
 import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
 import io.wgfabric.manager.devices.DeviceConfigWriter;
 import io.wgfabric.manager.devices.QrImage;
-import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
-import io.wgfabric.manager.rest.routing.RouteSupport;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import java.security.SecureRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -27,31 +27,31 @@ import java.util.function.Function;
  * operations use the node endpoints.
  */
 final class DeviceResource {
-    private final ManagerContext context;
-    private final RouteSupport support;
+    private final RestApiContext context;
+    private final RestEndpointHelper support;
 
-    DeviceResource(ManagerContext context, RouteSupport support) {
+    DeviceResource(RestApiContext context, RestEndpointHelper support) {
         this.context = context;
         this.support = support;
     }
 
     void add(RestExchange exchange) {
-        AddDeviceRequest body = RouteSupport.parseBody(exchange, AddDeviceRequest.class);
+        AddDeviceRequest body = RestEndpointHelper.parseBody(exchange, AddDeviceRequest.class);
         respond(
                 exchange,
                 body,
-                key -> context.devices().add(exchange.caller().actor(), RouteSupport.requestId(exchange), body, key));
+                key -> context.devices().add(exchange.caller().actor(), RestEndpointHelper.requestId(exchange), body, key));
     }
 
     void join(RestExchange exchange) {
-        DeviceJoinRequest join = RouteSupport.parseBody(exchange, DeviceJoinRequest.class);
+        DeviceJoinRequest join = RestEndpointHelper.parseBody(exchange, DeviceJoinRequest.class);
         respond(
                 exchange,
                 join.device(),
                 key -> context.devices()
                         .join(
                                 join,
-                                RouteSupport.requestId(exchange),
+                                RestEndpointHelper.requestId(exchange),
                                 key,
                                 exchange.caller().remoteAddress()));
     }
@@ -81,10 +81,10 @@ final class DeviceResource {
     }
 
     void importServer(RestExchange exchange) {
-        DeviceImportRequest server = RouteSupport.parseBody(exchange, DeviceImportRequest.class);
+        DeviceImportRequest server = RestEndpointHelper.parseBody(exchange, DeviceImportRequest.class);
         support.respondAsync(
                 exchange,
-                context.devices().importServer(exchange.caller().actor(), RouteSupport.requestId(exchange), server),
+                context.devices().importServer(exchange.caller().actor(), RestEndpointHelper.requestId(exchange), server),
                 200,
                 gateways -> gateways);
     }
@@ -94,10 +94,10 @@ final class DeviceResource {
     }
 
     void setGateways(RestExchange exchange) {
-        SetGatewaysRequest body = RouteSupport.parseBody(exchange, SetGatewaysRequest.class);
+        SetGatewaysRequest body = RestEndpointHelper.parseBody(exchange, SetGatewaysRequest.class);
         support.respondAsync(
                 exchange,
-                context.devices().setGateways(exchange.caller().actor(), RouteSupport.requestId(exchange), body),
+                context.devices().setGateways(exchange.caller().actor(), RestEndpointHelper.requestId(exchange), body),
                 200,
                 gateways -> gateways);
     }
@@ -107,12 +107,12 @@ final class DeviceResource {
                 .id();
         exchange.header("Cache-Control", "no-store");
         try {
-            RouteSupport.sendJson(
+            RestEndpointHelper.sendJson(
                     exchange,
                     200,
                     context.devices()
                             .keysFor(node)
-                            .orElseThrow(() -> new ProblemException(
+                            .orElseThrow(() -> new ProblemDetailsException(
                                     403, Rejection.Reason.NOT_ALLOWED, "only a gateway can fetch the gateway keys")));
         } catch (CryptoException e) {
             throw NodeResource.secretsUnavailable();

@@ -13,7 +13,7 @@ import io.wgfabric.core.wire.ApiRequests.SetDomainRequest;
 import io.wgfabric.core.wire.ApiResponses.DnsNameInfo;
 import io.wgfabric.core.wire.ApiResponses.DnsResponse;
 import io.wgfabric.manager.rest.routing.RestExchange;
-import io.wgfabric.manager.rest.routing.RouteSupport;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 /** REST endpoints for DNS records, the cluster domain and upstream servers. */
 final class DnsResource {
 
-    private final ManagerContext context;
-    private final RouteSupport support;
+    private final RestApiContext context;
+    private final RestEndpointHelper support;
 
-    DnsResource(ManagerContext context, RouteSupport support) {
+    DnsResource(RestApiContext context, RestEndpointHelper support) {
         this.context = context;
         this.support = support;
     }
@@ -50,12 +50,12 @@ final class DnsResource {
     }
 
     void add(RestExchange exchange) {
-        AddDnsRecordRequest body = RouteSupport.parseBody(exchange, AddDnsRecordRequest.class);
+        AddDnsRecordRequest body = RestEndpointHelper.parseBody(exchange, AddDnsRecordRequest.class);
         DnsRecord record;
         try {
             record = new DnsRecord(body.name(), body.target());
         } catch (IllegalArgumentException e) {
-            throw RouteSupport.invalid("field 'target' must be an IP address or a node name");
+            throw RestEndpointHelper.invalid("field 'target' must be an IP address or a node name");
         }
         submit(exchange, new Command.ChangeDns(null, List.of(record), List.of()));
     }
@@ -65,7 +65,7 @@ final class DnsResource {
         try {
             name = new NodeName(exchange.pathParam("name"));
         } catch (IllegalArgumentException e) {
-            throw RouteSupport.invalid(String.valueOf(e.getMessage()));
+            throw RestEndpointHelper.invalid(String.valueOf(e.getMessage()));
         }
         submit(exchange, new Command.ChangeDns(null, List.of(), List.of(name)));
     }
@@ -74,15 +74,15 @@ final class DnsResource {
         submit(
                 exchange,
                 new Command.ChangeDns(
-                        RouteSupport.parseBody(exchange, SetDomainRequest.class).domain(), List.of(), List.of()));
+                        RestEndpointHelper.parseBody(exchange, SetDomainRequest.class).domain(), List.of(), List.of()));
     }
 
     void setUpstream(RestExchange exchange) {
-        submit(exchange, new Command.SetUpstream(RouteSupport.parseBody(exchange, DnsSettings.Upstream.class)));
+        submit(exchange, new Command.SetUpstream(RestEndpointHelper.parseBody(exchange, DnsSettings.Upstream.class)));
     }
 
     private void submit(RestExchange exchange, Command command) {
-        RequestId requestId = RouteSupport.requestId(exchange);
+        RequestId requestId = RestEndpointHelper.requestId(exchange);
         support.respondAsync(
                 exchange, context.fabric().submit(exchange.caller().actor(), requestId, command), 200, outcome -> {
                     outcome.orThrow();

@@ -14,7 +14,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.core.log.LogStatus;
-import io.wgfabric.manager.rest.routing.Problem;
+import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -38,7 +38,7 @@ final class ManagerMetrics implements AutoCloseable {
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
-    private final ManagerContext context;
+    private final RestApiContext context;
     private final Timer joinLatency;
     private final Timer fanOut;
     private final LongAdder acceptedJoins = new LongAdder();
@@ -47,7 +47,7 @@ final class ManagerMetrics implements AutoCloseable {
     private final Map<String, Counter> rejections = new ConcurrentHashMap<>();
     private final Map<String, AtomicInteger> nodeCounts = new ConcurrentHashMap<>();
 
-    ManagerMetrics(ManagerContext context, IntSupplier watchers) {
+    ManagerMetrics(RestApiContext context, IntSupplier watchers) {
         this.context = context;
         // These names violate the Prometheus conventions, and the standard exporters provide the same values.
         registry.config()
@@ -151,7 +151,7 @@ final class ManagerMetrics implements AutoCloseable {
                 .description("Time from publishing a netmap update until it is fully sent to a node")
                 .serviceLevelObjectives(BUCKETS)
                 .register(registry);
-        Problem.slugs().forEach(this::rejectionCounter);
+        ProblemDetails.slugs().forEach(this::rejectionCounter);
         Gauge.builder("fabric.watch.streams", watchers::getAsInt)
                 .description("Number of open watch streams")
                 .register(registry);
@@ -175,18 +175,18 @@ final class ManagerMetrics implements AutoCloseable {
         gcMetrics.bindTo(registry);
     }
 
-    private void gauge(String name, String description, ToDoubleFunction<ManagerContext> value) {
+    private void gauge(String name, String description, ToDoubleFunction<RestApiContext> value) {
         Gauge.builder(name, context, value).description(description).register(registry);
     }
 
-    private static long countUnfilteredNodes(ManagerContext context) {
+    private static long countUnfilteredNodes(RestApiContext context) {
         return context.fabric().view().nodes().stream()
                 .flatMap(node -> context.presence().last(node.id()).stream())
                 .filter(last -> last.heartbeat().open() != null)
                 .count();
     }
 
-    private static LogStatus logStatus(ManagerContext context) {
+    private static LogStatus logStatus(RestApiContext context) {
         return context.fabric().log().status();
     }
 

@@ -14,8 +14,8 @@ import io.wgfabric.core.netmap.SpokeNetmapFactory;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
 import io.wgfabric.manager.rest.watch.FairConnectionLimiter;
 import io.wgfabric.manager.rest.watch.NetmapUpdate;
-import io.wgfabric.manager.rest.watch.WatchStream;
-import io.wgfabric.manager.rest.watch.WatchStreamProber;
+import io.wgfabric.manager.rest.watch.NetmapStream;
+import io.wgfabric.manager.rest.watch.NetmapStreamProber;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
@@ -84,16 +84,16 @@ public final class NetmapBroadcaster implements AutoCloseable {
      */
     private record GoneMessage(String gone, long epoch, Revision revision) {}
 
-    private final ManagerContext context;
-    private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
+    private final RestApiContext context;
+    private final Set<NetmapStream> streams = ConcurrentHashMap.newKeySet();
 
     /**
      * The netmap streams of nodes that await an operator's approval. Changes to their status do not appear in any
      * netmap.
      */
-    private final Set<WatchStream> pendingStreams = ConcurrentHashMap.newKeySet();
+    private final Set<NetmapStream> pendingStreams = ConcurrentHashMap.newKeySet();
 
-    private final FairConnectionLimiter<WatchStream> limiter;
+    private final FairConnectionLimiter<NetmapStream> limiter;
     private final ScheduledExecutorService publisher;
     private final ExecutorService writers;
     private final AtomicBoolean publishing = new AtomicBoolean();
@@ -126,7 +126,7 @@ public final class NetmapBroadcaster implements AutoCloseable {
      *
      * @param limit the maximum number of concurrent streams
      */
-    NetmapBroadcaster(ManagerContext context, Duration stallTimeout, int limit) {
+    NetmapBroadcaster(RestApiContext context, Duration stallTimeout, int limit) {
         this.context = context;
         limiter = new FairConnectionLimiter<>(limit, MAX_STREAMS_PER_NODE, false);
         stallNanos = stallTimeout.toNanos();
@@ -183,20 +183,20 @@ public final class NetmapBroadcaster implements AutoCloseable {
     /**
      * Records a heartbeat from a node.
      *
-     * @param idle whether to {@linkplain WatchStreamProber probe} the node's streams from now on
+     * @param idle whether to {@linkplain NetmapStreamProber probe} the node's streams from now on
      * @return whether one of the streams shows that the node is alive
      */
     boolean onHeartbeat(NodeId node, boolean idle) {
         boolean alive = false;
-        for (WatchStream stream : limiter.ownedBy(node.text())) {
+        for (NetmapStream stream : limiter.ownedBy(node.text())) {
             alive |= stream.prober().onHeartbeat(idle, System.nanoTime());
         }
         return alive;
     }
 
     /** Starts serving a stream, beginning with the current netmap. */
-    void add(WatchStream stream) {
-        WatchStream evicted = limiter.add(stream.node().text(), stream);
+    void add(NetmapStream stream) {
+        NetmapStream evicted = limiter.add(stream.node().text(), stream);
         streams.add(stream);
         if (evicted != null) {
             evicted.drop("too many watch streams; this one was evicted");
@@ -213,7 +213,7 @@ public final class NetmapBroadcaster implements AutoCloseable {
     }
 
     /** Removes a netmap stream, so that it no longer counts toward the stream limits. */
-    void remove(WatchStream stream) {
+    void remove(NetmapStream stream) {
         streams.remove(stream);
         pendingStreams.remove(stream);
         limiter.remove(stream.node().text(), stream);
@@ -223,7 +223,7 @@ public final class NetmapBroadcaster implements AutoCloseable {
      * Sends the current netmap to a new stream only. Broadcasting here would multiply the traffic when many clients
      * connect at once.
      */
-    private void sendInitial(WatchStream stream) {
+    private void sendInitial(NetmapStream stream) {
         FabricView view = context.fabric().view();
         NetmapUpdate current = latestAt(view, stream.position().version());
         if (current != null) {
@@ -248,7 +248,7 @@ public final class NetmapBroadcaster implements AutoCloseable {
     }
 
     /** Returns the netmap update for a node: the shared one, or its own if it is a spoke (non-hub node). */
-    private NetmapUpdate updateFor(FabricView view, WatchStream stream, NetmapUpdate shared) {
+    private NetmapUpdate updateFor(FabricView view, NetmapStream stream, NetmapUpdate shared) {
         if (!SpokeNetmapFactory.isSpoke(view, stream.node())) {
             return shared;
         }
@@ -312,7 +312,7 @@ public final class NetmapBroadcaster implements AutoCloseable {
         // The same instance means that nothing visible to nodes has changed, including membership.
         boolean changed = current != lastBroadcast;
         lastBroadcast = current;
-        for (WatchStream stream : changed ? streams : pendingStreams) {
+        for (NetmapStream stream : changed ? streams : pendingStreams) {
             send(view, stream, current);
         }
     }
@@ -325,7 +325,7 @@ public final class NetmapBroadcaster implements AutoCloseable {
     private StateVersion latestClientVersion(FabricView view) {
         StateVersion stateVersion = view.stateVersion();
         StateVersion latestSeen = StateVersion.NONE;
-        for (WatchStream stream : streams) {
+        for (NetmapStream stream : streams) {
             StateVersion seen = stream.position().version();
             if (SpokeNetmapFactory.isSpoke(view, stream.node())) {
                 continue;
@@ -337,7 +337,7 @@ public final class NetmapBroadcaster implements AutoCloseable {
         return latestSeen;
     }
 
-    private void send(FabricView view, WatchStream stream, NetmapUpdate update) {
+    private void send(FabricView view, NetmapStream stream, NetmapUpdate update) {
         Optional<Node> node = view.node(stream.node());
         if (node.isPresent() && node.get().isPending()) {
             if (pendingStreams.add(stream)) {
@@ -379,7 +379,7 @@ public final class NetmapBroadcaster implements AutoCloseable {
                     .signingKeyGenerations(SigningKeyType.AUTHORITY)
                     .oldest();
             byte[] ping = ping(context.fabric().view());
-            for (WatchStream stream : streams) {
+            for (NetmapStream stream : streams) {
                 if (stream.isExpired(now)) {
                     stream.drop("client certificate of the watch stream has expired");
                 } else if (stream.isFromRetiredCa(oldestCaGeneration)) {

@@ -32,10 +32,10 @@ import io.wgfabric.core.wire.HeartbeatResponse;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.rest.routing.Caller;
-import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
-import io.wgfabric.manager.rest.routing.RouteSupport;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
@@ -63,12 +63,12 @@ final class NodeResource {
     private static final Set<Token.State> USABLE_TOKEN_STATES =
             EnumSet.of(Token.State.VALID, Token.State.NOT_YET_VALID);
 
-    private final ManagerContext context;
-    private final RouteSupport support;
+    private final RestApiContext context;
+    private final RestEndpointHelper support;
     private final NetmapBroadcaster broadcaster;
     private final RateLimiter updateLimiter = new RateLimiter(System::nanoTime, UPDATE_BURST, UPDATES_PER_SECOND);
 
-    NodeResource(ManagerContext context, RouteSupport support, NetmapBroadcaster broadcaster) {
+    NodeResource(RestApiContext context, RestEndpointHelper support, NetmapBroadcaster broadcaster) {
         this.broadcaster = broadcaster;
         this.context = context;
         this.support = support;
@@ -78,10 +78,10 @@ final class NodeResource {
         support.respondToRead(
                 exchange,
                 support.readLatest(),
-                read -> RouteSupport.page(
+                read -> RestEndpointHelper.page(
                         exchange,
                         read,
-                        listEntries(read.view(), RouteSupport.booleanParam(exchange, "all")),
+                        listEntries(read.view(), RestEndpointHelper.booleanParam(exchange, "all")),
                         entry -> entry.id().text(),
                         entry -> entry.row().get()));
     }
@@ -96,13 +96,13 @@ final class NodeResource {
                 ? Stream.concat(
                                 members,
                                 view.removedNodes().stream()
-                                        .map(removed -> new ListEntry(removed.id(), () -> NodeRowMapper.of(removed))))
+                                        .map(removed -> new ListEntry(removed.id(), () -> NodeInfoMapper.of(removed))))
                         .sorted(Comparator.comparing(ListEntry::id))
                 : members;
     }
 
     private NodeInfo row(Node node, @Nullable Boolean stale) {
-        return NodeRowMapper.of(node, context, stale);
+        return NodeInfoMapper.of(node, context, stale);
     }
 
     void show(RestExchange exchange) {
@@ -111,30 +111,30 @@ final class NodeResource {
                 exchange,
                 support.readForCaller(exchange),
                 read -> findRemoved(read.view(), idOrName)
-                        .filter(removed -> RouteSupport.booleanParam(exchange, "all"))
-                        .map(NodeRowMapper::of)
+                        .filter(removed -> RestEndpointHelper.booleanParam(exchange, "all"))
+                        .map(NodeInfoMapper::of)
                         .orElseGet(() -> row(find(read.view(), idOrName), read.staleFlag())));
     }
 
     void netmap(RestExchange exchange) {
-        RouteSupport.markStale(exchange, support.isLeaderless());
+        RestEndpointHelper.markStale(exchange, support.isLeaderless());
         FabricView view = context.fabric().view();
-        Optional<String> netmap = exchange.caller() instanceof Caller.Member member
+        Optional<String> netmap = exchange.caller() instanceof ApiCaller.Member member
                 ? context.netmaps().signed(view, member.node().id())
                 : context.netmaps().signed(view);
         String signed = netmap.orElseThrow(
-                () -> new ProblemException(503, ProblemType.UNAVAILABLE, "cluster is not initialized yet"));
-        RouteSupport.sendBytes(exchange, "application/jose", signed.getBytes(StandardCharsets.US_ASCII));
+                () -> new ProblemDetailsException(503, ProblemType.UNAVAILABLE, "cluster is not initialized yet"));
+        RestEndpointHelper.sendBytes(exchange, "application/jose", signed.getBytes(StandardCharsets.US_ASCII));
     }
 
     void heartbeat(RestExchange exchange) {
         Endpoint observedEndpoint = null;
         HeartbeatResponse.MonitoringAssignment duty = null;
-        boolean idleRequested = RouteSupport.booleanParam(exchange, "rest");
+        boolean idleRequested = RestEndpointHelper.booleanParam(exchange, "rest");
         boolean idleGranted = false;
-        if (exchange.caller() instanceof Caller.Member member) {
+        if (exchange.caller() instanceof ApiCaller.Member member) {
             NodeId node = member.node().id();
-            Heartbeat heartbeat = RouteSupport.parseBody(exchange, Heartbeat.class);
+            Heartbeat heartbeat = RestEndpointHelper.parseBody(exchange, Heartbeat.class);
             duty = new FailoverPlanner(context.fabric().view(), context.presence())
                     .monitoringFor(member.node(), !support.isLeaderless());
             Heartbeat.ForwardingReport carrying = heartbeat.carrying();
@@ -160,45 +160,45 @@ final class NodeResource {
             idleGranted =
                     broadcaster.onHeartbeat(node, idleRequested && !FailoverPlanner.mayNeedMonitoring(member.node()));
         }
-        RouteSupport.sendJson(
+        RestEndpointHelper.sendJson(
                 exchange, 200, new HeartbeatResponse(observedEndpoint, duty, idleRequested ? idleGranted : null));
     }
 
     void publishKey(RestExchange exchange) {
-        PublishKeyRequest body = RouteSupport.parseBody(exchange, PublishKeyRequest.class);
+        PublishKeyRequest body = RestEndpointHelper.parseBody(exchange, PublishKeyRequest.class);
         update(exchange, node -> new InternalCommand.PublishKey(node, body.plane(), body.key()));
     }
 
     void presharedKeys(RestExchange exchange) {
-        PresharedKeyRequest body = RouteSupport.parseBody(exchange, PresharedKeyRequest.class);
-        if (!(exchange.caller() instanceof Caller.Member member)) {
+        PresharedKeyRequest body = RestEndpointHelper.parseBody(exchange, PresharedKeyRequest.class);
+        if (!(exchange.caller() instanceof ApiCaller.Member member)) {
             throw new IllegalStateException("only cluster members can request PSKs");
         }
         exchange.header("Cache-Control", "no-store");
         try {
-            RouteSupport.sendJson(
+            RestEndpointHelper.sendJson(
                     exchange, 200, context.preshared().issue(member.node().id(), body));
         } catch (CryptoException e) {
             throw secretsUnavailable();
         }
     }
 
-    static ProblemException secretsUnavailable() {
-        return new ProblemException(
+    static ProblemDetailsException secretsUnavailable() {
+        return new ProblemDetailsException(
                 503,
                 ProblemType.UNAVAILABLE,
                 "this manager cannot decrypt the cluster secrets right now; try another manager");
     }
 
     void updateEndpoints(RestExchange exchange) {
-        UpdateEndpointsRequest body = RouteSupport.parseBody(exchange, UpdateEndpointsRequest.class);
-        if (exchange.caller() instanceof Caller.Member member) {
+        UpdateEndpointsRequest body = RestEndpointHelper.parseBody(exchange, UpdateEndpointsRequest.class);
+        if (exchange.caller() instanceof ApiCaller.Member member) {
             // Two agents with the same identity would overwrite each other's updates every second, indefinitely.
             context.observedEndpoints()
                     .cloneDetector()
                     .warningFor(member.node().id())
                     .ifPresent(cloneWarning -> {
-                        throw new ProblemException(409, ProblemType.NODE_IN_TWO_PLACES, "this node " + cloneWarning);
+                        throw new ProblemDetailsException(409, ProblemType.NODE_IN_TWO_PLACES, "this node " + cloneWarning);
                     });
         }
         update(
@@ -212,14 +212,14 @@ final class NodeResource {
     }
 
     void quarantine(RestExchange exchange) {
-        QuarantineRequest body = RouteSupport.parseBody(exchange, QuarantineRequest.class);
+        QuarantineRequest body = RestEndpointHelper.parseBody(exchange, QuarantineRequest.class);
         String reason = body.reason();
         if (reason == null || reason.isBlank()) {
-            throw RouteSupport.invalid("field 'reason' is required to quarantine a node");
+            throw RestEndpointHelper.invalid("field 'reason' is required to quarantine a node");
         }
         Long seconds = body.seconds();
         if (seconds != null && (seconds < 1 || seconds > Limits.MAX_QUARANTINE_DURATION.toSeconds())) {
-            throw RouteSupport.invalid(
+            throw RestEndpointHelper.invalid(
                     "field 'seconds' must be between 1 and " + Limits.MAX_QUARANTINE_DURATION.toSeconds());
         }
         Duration period = seconds == null ? null : Duration.ofSeconds(seconds);
@@ -235,22 +235,22 @@ final class NodeResource {
     }
 
     void rename(RestExchange exchange) {
-        RenameNodeRequest body = RouteSupport.parseBody(exchange, RenameNodeRequest.class);
+        RenameNodeRequest body = RestEndpointHelper.parseBody(exchange, RenameNodeRequest.class);
         update(exchange, node -> new Command.RenameNode(node, body.name()));
     }
 
     void setTags(RestExchange exchange) {
-        SetTagsRequest body = RouteSupport.parseBody(exchange, SetTagsRequest.class);
+        SetTagsRequest body = RestEndpointHelper.parseBody(exchange, SetTagsRequest.class);
         update(exchange, node -> new Command.TagNode(node, body.tags()));
     }
 
     void setHub(RestExchange exchange) {
-        SetHubRequest body = RouteSupport.parseBody(exchange, SetHubRequest.class);
+        SetHubRequest body = RestEndpointHelper.parseBody(exchange, SetHubRequest.class);
         update(exchange, node -> new Command.SetHub(node, body.hub()));
     }
 
     void advertiseRoutes(RestExchange exchange) {
-        SetRoutesRequest body = RouteSupport.parseBody(exchange, SetRoutesRequest.class);
+        SetRoutesRequest body = RestEndpointHelper.parseBody(exchange, SetRoutesRequest.class);
         update(
                 exchange,
                 node -> node.routing().offered().equals(body.networks()),
@@ -258,8 +258,8 @@ final class NodeResource {
     }
 
     void approveRoutes(RestExchange exchange) {
-        SetRoutesRequest body = RouteSupport.parseBody(exchange, SetRoutesRequest.class);
-        boolean sameSite = RouteSupport.booleanParam(exchange, "same-site");
+        SetRoutesRequest body = RestEndpointHelper.parseBody(exchange, SetRoutesRequest.class);
+        boolean sameSite = RestEndpointHelper.booleanParam(exchange, "same-site");
         update(exchange, node -> new Command.ApproveRoutes(node, body.networks(), sameSite));
     }
 
@@ -272,15 +272,15 @@ final class NodeResource {
      * node could simply rejoin.
      */
     void remove(RestExchange exchange) {
-        Caller caller = exchange.caller();
-        RequestId requestId = RouteSupport.requestId(exchange);
+        ApiCaller caller = exchange.caller();
+        RequestId requestId = RestEndpointHelper.requestId(exchange);
         String idOrName = exchange.pathParam("id");
         String reason = exchange.queryParam("reason");
-        boolean keepToken = RouteSupport.booleanParam(exchange, "keep-token");
+        boolean keepToken = RestEndpointHelper.booleanParam(exchange, "keep-token");
         support.respondNoContent(exchange, resolveId(idOrName).thenCompose(node -> {
             requireQuorumWithout(node);
             boolean isSelf =
-                    caller instanceof Caller.Member member && member.node().id().equals(node);
+                    caller instanceof ApiCaller.Member member && member.node().id().equals(node);
             Command remove = new Command.RemoveNode(
                     node, reason != null && !reason.isBlank() ? reason : isSelf ? "left" : "removed");
             CompletionStage<Void> revocation = isSelf || keepToken
@@ -328,7 +328,7 @@ final class NodeResource {
                 .count();
         int quorum = remaining / 2 + 1;
         if (connected < quorum) {
-            throw new ProblemException(
+            throw new ProblemDetailsException(
                     409,
                     ProblemType.QUORUM_AT_RISK,
                     "removing this manager would lose quorum: " + connected + " of the " + remaining
@@ -340,11 +340,11 @@ final class NodeResource {
     /**
      * Enforces the rate limit on a node's updates to its own record. Each update is sent to all other nodes.
      *
-     * @throws ProblemException if the node exceeds the limit
+     * @throws ProblemDetailsException if the node exceeds the limit
      */
     private void rateLimitUpdate(Node node) {
         if (!updateLimiter.tryAcquire(node.id().text())) {
-            throw new ProblemException(
+            throw new ProblemDetailsException(
                     429,
                     ProblemType.RATE_LIMITED,
                     "node " + node.name() + " is updated too often; if its disk was cloned, two hosts share"
@@ -360,7 +360,7 @@ final class NodeResource {
      */
     private void update(RestExchange exchange, Predicate<Node> isUnchanged, Function<NodeId, Command> command) {
         String idOrName = exchange.pathParam("id");
-        Submission submission = new Submission(exchange.caller(), RouteSupport.requestId(exchange), command);
+        Submission submission = new Submission(exchange.caller(), RestEndpointHelper.requestId(exchange), command);
         respondWithNode(exchange, support.readLatest().thenCompose(read -> {
             Node current = find(read.view(), idOrName);
             if (!read.stale() && isUnchanged.test(current)) {
@@ -372,11 +372,11 @@ final class NodeResource {
     }
 
     private void update(RestExchange exchange, Function<NodeId, Command> command) {
-        Submission submission = new Submission(exchange.caller(), RouteSupport.requestId(exchange), command);
+        Submission submission = new Submission(exchange.caller(), RestEndpointHelper.requestId(exchange), command);
         respondWithNode(exchange, resolveId(exchange.pathParam("id")).thenCompose(node -> submit(submission, node)));
     }
 
-    private record Submission(Caller caller, RequestId requestId, Function<NodeId, Command> command) {}
+    private record Submission(ApiCaller caller, RequestId requestId, Function<NodeId, Command> command) {}
 
     private CompletionStage<NodeId> submit(Submission submission, NodeId node) {
         return context.fabric()

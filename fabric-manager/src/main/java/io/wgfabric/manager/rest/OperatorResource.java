@@ -10,7 +10,7 @@ import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
@@ -21,9 +21,9 @@ import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.core.wire.ApiResponses.IdentityProviderResponse;
 import io.wgfabric.core.wire.CreateOperatorResponse;
 import io.wgfabric.core.wire.OperatorInfo;
-import io.wgfabric.manager.rest.routing.Caller;
+import io.wgfabric.manager.rest.routing.ApiCaller;
 import io.wgfabric.manager.rest.routing.RestExchange;
-import io.wgfabric.manager.rest.routing.RouteSupport;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -32,22 +32,22 @@ import org.jspecify.annotations.Nullable;
 /** REST endpoints for operator credentials and the identity provider settings. */
 final class OperatorResource {
 
-    private final ManagerContext context;
-    private final RouteSupport support;
+    private final RestApiContext context;
+    private final RestEndpointHelper support;
 
-    OperatorResource(ManagerContext context, RouteSupport support) {
+    OperatorResource(RestApiContext context, RestEndpointHelper support) {
         this.context = context;
         this.support = support;
     }
 
     void create(RestExchange exchange) {
-        Operator operator = parseOperator(RouteSupport.parseBody(exchange, CreateOperatorRequest.class));
+        Operator operator = parseOperator(RestEndpointHelper.parseBody(exchange, CreateOperatorRequest.class));
         support.respondAsync(
                 exchange,
                 context.fabric()
                         .submit(
                                 exchange.caller().actor(),
-                                RouteSupport.requestId(exchange),
+                                RestEndpointHelper.requestId(exchange),
                                 new CreateOperator(operator)),
                 201,
                 outcome -> {
@@ -60,7 +60,7 @@ final class OperatorResource {
         support.respondToRead(
                 exchange,
                 support.readLatest(),
-                read -> RouteSupport.page(
+                read -> RestEndpointHelper.page(
                         exchange,
                         read,
                         read.view().operators().stream(),
@@ -69,8 +69,8 @@ final class OperatorResource {
     }
 
     void revoke(RestExchange exchange) {
-        Caller caller = exchange.caller();
-        RequestId requestId = RouteSupport.requestId(exchange);
+        ApiCaller caller = exchange.caller();
+        RequestId requestId = RestEndpointHelper.requestId(exchange);
         support.respondNoContent(
                 exchange,
                 resolveId(exchange.pathParam("operator"))
@@ -89,10 +89,10 @@ final class OperatorResource {
     void setProvider(RestExchange exchange) {
         IdentityProvider provider;
         try {
-            provider = RouteSupport.parseBody(exchange, IdentityProviderSettings.class)
+            provider = RestEndpointHelper.parseBody(exchange, IdentityProviderSettings.class)
                     .provider();
         } catch (IllegalArgumentException e) {
-            throw RouteSupport.invalid(String.valueOf(e.getMessage()));
+            throw RestEndpointHelper.invalid(String.valueOf(e.getMessage()));
         }
         submit(exchange, provider);
     }
@@ -105,7 +105,7 @@ final class OperatorResource {
         Command command = new Command.SetIdentityProvider(provider);
         support.respondAsync(
                 exchange,
-                context.fabric().submit(exchange.caller().actor(), RouteSupport.requestId(exchange), command),
+                context.fabric().submit(exchange.caller().actor(), RestEndpointHelper.requestId(exchange), command),
                 200,
                 outcome -> {
                     outcome.orThrow();
@@ -140,7 +140,7 @@ final class OperatorResource {
         try {
             return body.operator();
         } catch (IllegalArgumentException e) {
-            throw RouteSupport.invalid(String.valueOf(e.getMessage()));
+            throw RestEndpointHelper.invalid(String.valueOf(e.getMessage()));
         }
     }
 
@@ -154,7 +154,7 @@ final class OperatorResource {
                         .filter(Node::isActive)
                         .map(Node::services)
                         .filter(Objects::nonNull)
-                        .map(ManagerServices::api)
+                        .map(ManagerEndpoints::api)
                         .toList(),
                 Certificates.encode(keyring.ca().certificate()));
     }

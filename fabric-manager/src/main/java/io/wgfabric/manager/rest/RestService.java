@@ -9,11 +9,11 @@ import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.auth.OidcAuthenticator;
-import io.wgfabric.manager.rest.auth.SessionStore;
+import io.wgfabric.manager.rest.auth.WebUiSessionStore;
 import io.wgfabric.manager.rest.routing.ApiRoute;
-import io.wgfabric.manager.rest.routing.Caller;
-import io.wgfabric.manager.rest.routing.Problem;
-import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ProblemDetails;
+import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RequestRouter;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.lang.System.Logger;
@@ -56,16 +56,16 @@ public final class RestService implements RequestHandler, AutoCloseable {
 
     private static final Logger LOGGER = System.getLogger(RestService.class.getName());
 
-    private final ManagerContext context;
+    private final RestApiContext context;
     private final AuthFilter auth;
     private final OidcAuthenticator oidc;
     private final NetmapBroadcaster broadcaster;
     private final ManagerMetrics metrics;
-    private final RouteTable routes;
+    private final RestRouteTable routes;
     private final RequestRouter router;
 
     /** Creates the service, which watches the state until it is closed. */
-    public RestService(ManagerContext context) {
+    public RestService(RestApiContext context) {
         this(
                 context,
                 NetmapBroadcaster.STALL_TIMEOUT,
@@ -73,21 +73,21 @@ public final class RestService implements RequestHandler, AutoCloseable {
                 MAX_STREAMS);
     }
 
-    RestService(ManagerContext context, Duration stallTimeout, RateLimiter anonymousLimiter, int maxStreams) {
+    RestService(RestApiContext context, Duration stallTimeout, RateLimiter anonymousLimiter, int maxStreams) {
         this.context = context;
         ClusterTrustManager trust = new ClusterTrustManager(
                 context.keyring()::trustBundle, context.keyring().cluster(), identity -> true, context.clock());
-        SessionStore sessions = new SessionStore(context.clock());
+        WebUiSessionStore sessions = new WebUiSessionStore(context.clock());
         oidc = new OidcAuthenticator(context.fabric(), context.clock());
         auth = new AuthFilter(
                 context.fabric(), trust, context.refusals(), anonymousLimiter, sessions, oidc, context.clock());
         broadcaster = new NetmapBroadcaster(context, stallTimeout, maxStreams);
         metrics = new ManagerMetrics(context, broadcaster::size);
-        routes = new RouteTable(context, auth, sessions, oidc, metrics, broadcaster);
+        routes = new RestRouteTable(context, auth, sessions, oidc, metrics, broadcaster);
         router = new RequestRouter(routes.all());
     }
 
-    public ManagerContext context() {
+    public RestApiContext context() {
         return context;
     }
 
@@ -110,7 +110,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
 
     private CompletionStage<RestResponse> route(RestRequest request, Map<String, String> headers) {
         if (request.body().length > MAX_BODY_BYTES) {
-            throw new ProblemException(Problem.ofHttp(413));
+            throw new ProblemDetailsException(ProblemDetails.ofHttp(413));
         }
         RequestRouter.RouteMatch match = router.find(request.method(), request.path());
         if (match == null) {
@@ -118,11 +118,11 @@ public final class RestService implements RequestHandler, AutoCloseable {
             if (!allowed.isEmpty()) {
                 headers.put("Allow", String.join(", ", allowed));
             }
-            throw new ProblemException(Problem.ofHttp(allowed.isEmpty() ? 404 : 405));
+            throw new ProblemDetailsException(ProblemDetails.ofHttp(allowed.isEmpty() ? 404 : 405));
         }
         long startNanos = System.nanoTime();
         String authorization = request.headers().apply("Authorization");
-        String session = authorization == null ? RestExchange.cookie(request, SessionStore.COOKIE) : null;
+        String session = authorization == null ? RestExchange.cookie(request, WebUiSessionStore.COOKIE) : null;
         return CompletableFuture.completedFuture(match)
                 .thenComposeAsync(
                         matched -> dispatch(request, matched, authorization, session, headers),
@@ -147,21 +147,21 @@ public final class RestService implements RequestHandler, AutoCloseable {
             @Nullable String session,
             Map<String, String> headers) {
         ApiRoute route = match.route();
-        Caller caller = auth.authenticate(
+        ApiCaller caller = auth.authenticate(
                 request.certificates(),
                 authorization,
                 session,
                 request.remoteAddress(),
                 RATE_LIMIT_EXEMPT_PATHS.contains(route.path()));
         RestExchange exchange = new RestExchange(request, match.parameters(), caller, headers);
-        if (session != null && caller instanceof Caller.ApiUser) {
+        if (session != null && caller instanceof ApiCaller.ApiUser) {
             auth.requireSameOrigin(exchange, caller, route.name());
         }
         auth.authorize(route.allowed(), caller, match.parameters().get("id"), route.name());
         if (!route.method().equals(ApiRoute.GET)) {
             auth.rateLimitWrite(caller);
         }
-        if (caller instanceof Caller.ApiUser) {
+        if (caller instanceof ApiCaller.ApiUser) {
             exchange.header(ControlClient.MANAGERS_HEADER, routes.managerApis());
         }
         String callerId = caller.id();
@@ -173,9 +173,9 @@ public final class RestService implements RequestHandler, AutoCloseable {
     }
 
     private RestResponse reject(RestRequest request, Throwable failure) {
-        Problem problem = Problem.of(failure);
+        ProblemDetails problem = ProblemDetails.of(failure);
         if (problem.slug().equals(ProblemType.INTERNAL.slug())) {
-            LOGGER.log(Level.ERROR, "Failed to handle " + request, Problem.unwrap(failure));
+            LOGGER.log(Level.ERROR, "Failed to handle " + request, ProblemDetails.unwrap(failure));
         }
         return reject(problem.withManagerNames(context.fabric().view()));
     }
@@ -184,7 +184,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
      * Counts a rejected request and returns its error response. This includes requests that the HTTP server itself
      * rejects.
      */
-    public RestResponse reject(Problem problem) {
+    public RestResponse reject(ProblemDetails problem) {
         metrics.recordRejection(problem.slug());
         return problem.toResponse();
     }

@@ -4,11 +4,11 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.manager.SigningKeyRotation;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.ApiRequests.RetireKeyRequest;
 import io.wgfabric.core.wire.SigningKeyInfo;
 import io.wgfabric.manager.rest.routing.RestExchange;
-import io.wgfabric.manager.rest.routing.RouteSupport;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import java.util.Arrays;
 import java.util.Comparator;
 
@@ -16,10 +16,10 @@ import java.util.Comparator;
 final class SigningKeyResource {
 
     private final SigningKeyRotation rotation;
-    private final ManagerContext context;
-    private final RouteSupport support;
+    private final RestApiContext context;
+    private final RestEndpointHelper support;
 
-    SigningKeyResource(ManagerContext context, RouteSupport support) {
+    SigningKeyResource(RestApiContext context, RestEndpointHelper support) {
         this.context = context;
         rotation = context.signing();
         this.support = support;
@@ -29,7 +29,7 @@ final class SigningKeyResource {
         support.respondToRead(
                 exchange,
                 support.readLatest(),
-                read -> RouteSupport.page(
+                read -> RestEndpointHelper.page(
                         exchange,
                         read,
                         Arrays.stream(SigningKeyType.values()).sorted(Comparator.comparing(SigningKeyType::text)),
@@ -41,7 +41,7 @@ final class SigningKeyResource {
         SigningKeyType key = parseKey(exchange);
         support.respondAsync(
                 exchange,
-                rotation.rotate(exchange.caller().actor(), RouteSupport.requestId(exchange), key),
+                rotation.rotate(exchange.caller().actor(), RestEndpointHelper.requestId(exchange), key),
                 200,
                 keys -> row(key, keys));
     }
@@ -53,14 +53,14 @@ final class SigningKeyResource {
     void retire(RestExchange exchange) {
         SigningKeyType key = parseKey(exchange);
         Integer generation =
-                RouteSupport.parseBody(exchange, RetireKeyRequest.class).generation();
+                RestEndpointHelper.parseBody(exchange, RetireKeyRequest.class).generation();
         if (generation == null) {
-            throw RouteSupport.invalid(
+            throw RestEndpointHelper.invalid(
                     "field 'generation' is required; GET /v1/signing-keys lists the old key's generation as 'oldest'");
         }
         support.respondAsync(
                 exchange,
-                rotation.retire(exchange.caller().actor(), RouteSupport.requestId(exchange), key, generation),
+                rotation.retire(exchange.caller().actor(), RestEndpointHelper.requestId(exchange), key, generation),
                 200,
                 keys -> row(key, keys));
     }
@@ -69,12 +69,12 @@ final class SigningKeyResource {
         try {
             return SigningKeyType.parse(exchange.pathParam("key"));
         } catch (IllegalArgumentException e) {
-            throw RouteSupport.invalid(String.valueOf(e.getMessage()));
+            throw RestEndpointHelper.invalid(String.valueOf(e.getMessage()));
         }
     }
 
     private static SigningKeyInfo rowOf(
-            SigningKeyType key, SigningKeyGenerations keys, FabricView view, PresenceTracker presence) {
+            SigningKeyType key, SigningKeyGenerations keys, FabricView view, NodePresenceTracker presence) {
         Integer outdatedNodes =
                 key == SigningKeyType.AUTHORITY ? countOutdatedNodes(keys.used(), view, presence) : null;
         String state = keys.isStable() ? "at-rest" : keys.used() < keys.newest() ? "next-known" : "old-kept";
@@ -86,7 +86,7 @@ final class SigningKeyResource {
      * Counts the nodes not known to have a certificate from the active CA. Nodes report this in heartbeats, so a node
      * without a heartbeat is counted too.
      */
-    private static int countOutdatedNodes(int activeGeneration, FabricView view, PresenceTracker presence) {
+    private static int countOutdatedNodes(int activeGeneration, FabricView view, NodePresenceTracker presence) {
         return (int) view.nodes().stream()
                 .filter(node -> !node.isDevice()
                         && !presence.last(node.id())

@@ -9,7 +9,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.log.LogStatus;
@@ -27,10 +27,10 @@ import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
 import io.wgfabric.core.wire.StatusResponse.ManagerRef;
 import io.wgfabric.core.wire.StatusResponse.RaftInfo;
-import io.wgfabric.manager.rest.routing.Caller;
-import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
-import io.wgfabric.manager.rest.routing.RouteSupport;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -60,19 +60,19 @@ final class StatusResource {
         }
     }
 
-    private final ManagerContext context;
-    private final RouteSupport support;
+    private final RestApiContext context;
+    private final RestEndpointHelper support;
     private final AtomicBoolean digesting = new AtomicBoolean();
     private volatile @Nullable StateDigest latestDigest;
 
-    StatusResource(ManagerContext context, RouteSupport support) {
+    StatusResource(RestApiContext context, RestEndpointHelper support) {
         this.context = context;
         this.support = support;
     }
 
     void status(RestExchange exchange) {
-        boolean exact = RouteSupport.booleanParam(exchange, "exact")
-                && exchange.caller() instanceof Caller.ApiUser user
+        boolean exact = RestEndpointHelper.booleanParam(exchange, "exact")
+                && exchange.caller() instanceof ApiCaller.ApiUser user
                 && user.access() == Operator.AccessLevel.ADMIN;
         support.respondToRead(exchange, support.readForCaller(exchange), read -> toResponse(read, exact));
     }
@@ -81,18 +81,18 @@ final class StatusResource {
         return context.fabric().log().status();
     }
 
-    private StatusResponse toResponse(RouteSupport.ReadResult read, boolean exact) {
+    private StatusResponse toResponse(RestEndpointHelper.ReadResult read, boolean exact) {
         FabricView view = read.view();
         StateDigest digest = exact ? StateDigest.of(view) : digest(view);
         LogStatus log = logStatus();
         Cluster cluster = view.cluster()
                 .orElseThrow(
-                        () -> new ProblemException(503, ProblemType.UNAVAILABLE, "cluster is not initialized yet"));
+                        () -> new ProblemDetailsException(503, ProblemType.UNAVAILABLE, "cluster is not initialized yet"));
         return new StatusResponse(
                 cluster.id(),
                 view.node(context.self())
                         .map(StatusResource::ref)
-                        .orElseThrow(() -> new ProblemException(
+                        .orElseThrow(() -> new ProblemDetailsException(
                                 503, ProblemType.UNAVAILABLE, "this manager is no longer a member of the cluster")),
                 leader(view, log).map(StatusResource::ref).orElse(null),
                 cluster.level(),
@@ -140,7 +140,7 @@ final class StatusResource {
                 node.name(),
                 role(node, log),
                 node.services() == null ? "" : node.services().api(),
-                NodeRowMapper.status(node, context.presence()),
+                NodeInfoMapper.status(node, context.presence()),
                 node.services() == null
                         ? FeatureLevels.INITIAL
                         : node.services().maxFeatureLevel());
@@ -150,7 +150,7 @@ final class StatusResource {
         String member =
                 node.id().equals(context.self()) ? log.self() : node.id().text();
         if (!node.isActive()) {
-            return NodeRowMapper.QUARANTINED;
+            return NodeInfoMapper.QUARANTINED;
         }
         if (!log.connected().contains(member)) {
             return "unreachable";
@@ -166,13 +166,13 @@ final class StatusResource {
     }
 
     /** Returns the number of nodes in each status. */
-    static SortedMap<String, Integer> countByStatus(ManagerContext context, FabricView view) {
+    static SortedMap<String, Integer> countByStatus(RestApiContext context, FabricView view) {
         TreeMap<String, Integer> counts = new TreeMap<>(Map.of(
-                "online", 0, "suspect", 0, "offline", 0, NodeRowMapper.PENDING, 0, NodeRowMapper.QUARANTINED, 0));
+                "online", 0, "suspect", 0, "offline", 0, NodeInfoMapper.PENDING, 0, NodeInfoMapper.QUARANTINED, 0));
         for (Node node : view.nodes()) {
             // Skip active devices: a phone that is switched off must not trigger an alert.
             if (!node.isDevice() || !node.isActive()) {
-                counts.merge(NodeRowMapper.status(node, context.presence()), 1, Integer::sum);
+                counts.merge(NodeInfoMapper.status(node, context.presence()), 1, Integer::sum);
             }
         }
         counts.put("total", counts.values().stream().mapToInt(count -> count).sum());
@@ -203,7 +203,7 @@ final class StatusResource {
     void rotateSealingKey(RestExchange exchange) {
         support.respondAsync(
                 exchange,
-                context.sealing().rotate(exchange.caller().actor(), RouteSupport.requestId(exchange)),
+                context.sealing().rotate(exchange.caller().actor(), RestEndpointHelper.requestId(exchange)),
                 200,
                 sealing -> new SealingKeyRotationResponse(
                         sealing.generation(), List.copyOf(sealing.wrapped().keySet())));
@@ -214,15 +214,15 @@ final class StatusResource {
         return context.fabric().view().managers().stream()
                 .filter(Node::isActive)
                 .flatMap(node -> Stream.ofNullable(node.services()))
-                .map(ManagerServices::api)
+                .map(ManagerEndpoints::api)
                 .collect(Collectors.joining(","));
     }
 
     /** Handles {@code POST /v1/time}: resets the time in the replicated state to that of the managers' clocks. */
     void setTime(RestExchange exchange) {
-        RequestId request = RouteSupport.requestId(exchange);
+        RequestId request = RestEndpointHelper.requestId(exchange);
         if (context.fabric().clock().clusterTime().isEmpty()) {
-            throw new ProblemException(
+            throw new ProblemDetailsException(
                     503,
                     ProblemType.UNAVAILABLE,
                     "this manager has no clock readings from a quorum yet; retry shortly");
@@ -250,9 +250,9 @@ final class StatusResource {
     }
 
     void audit(RestExchange exchange) {
-        int limit = RouteSupport.numberParam(exchange, "limit", DEFAULT_AUDIT_LIMIT, 1, MAX_AUDIT_LIMIT);
-        long after = RouteSupport.numberParam(exchange, "after", -1L, 0, Long.MAX_VALUE);
-        boolean nodes = RouteSupport.booleanParam(exchange, "nodes");
+        int limit = RestEndpointHelper.numberParam(exchange, "limit", DEFAULT_AUDIT_LIMIT, 1, MAX_AUDIT_LIMIT);
+        long after = RestEndpointHelper.numberParam(exchange, "after", -1L, 0, Long.MAX_VALUE);
+        boolean nodes = RestEndpointHelper.booleanParam(exchange, "nodes");
         support.respondToRead(
                 exchange,
                 support.readLatest(),
@@ -264,7 +264,7 @@ final class StatusResource {
      * Returns the audit entries after the given number, or the latest entries. If the log has been truncated, the
      * oldest retained entry supplies only its hash, so that every returned entry can be verified.
      */
-    private static AuditPage audit(RouteSupport.ReadResult read, List<AuditEntry> entries, long after, int limit) {
+    private static AuditPage audit(RestEndpointHelper.ReadResult read, List<AuditEntry> entries, long after, int limit) {
         boolean complete = entries.isEmpty() || entries.get(0).number() == 1;
         List<AuditEntry> visible = complete ? entries : entries.subList(1, entries.size());
         long first = visible.isEmpty() ? 1 : visible.get(0).number();
@@ -296,9 +296,9 @@ final class StatusResource {
 
     private static void respondToProbe(RestExchange exchange, boolean ok, String errorMessage) {
         if (!ok) {
-            throw new ProblemException(503, ProblemType.UNAVAILABLE, errorMessage);
+            throw new ProblemDetailsException(503, ProblemType.UNAVAILABLE, errorMessage);
         }
-        RouteSupport.sendJson(exchange, 200, new HealthResponse("ok"));
+        RestEndpointHelper.sendJson(exchange, 200, new HealthResponse("ok"));
     }
 
     private static ClusterTimeInfo time(FabricView view, ClusterClock clock) {

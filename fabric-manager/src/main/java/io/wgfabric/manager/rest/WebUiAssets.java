@@ -6,7 +6,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
 import io.wgfabric.manager.rest.routing.ApiRoute;
 import io.wgfabric.manager.rest.routing.RestExchange;
-import io.wgfabric.manager.rest.routing.RouteSupport;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -88,7 +88,7 @@ final class WebUiAssets {
         if (etag.equals(exchange.header("If-None-Match"))) {
             exchange.status(304);
         } else {
-            RouteSupport.sendBytes(exchange, type, content);
+            RestEndpointHelper.sendBytes(exchange, type, content);
         }
     }
 

@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import io.wgfabric.agent.system.LogBackoff;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.ServerSettings;
@@ -13,13 +13,13 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /** The addresses that a manager advertises to other nodes, derived from its settings. */
-record AdvertisedAddresses(NodeEndpoints endpoints, ManagerServices services) {
+record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
     private static final long RESOLVE_RETRY_MILLIS = 1_000;
 
     /** Returns a copy with the public key used to encrypt secrets for this manager. */
     AdvertisedAddresses withKey(Bytes key) {
         return new AdvertisedAddresses(
-                endpoints, new ManagerServices(services.api(), services.replication(), services.level(), key));
+                endpoints, new ManagerEndpoints(services.api(), services.replication(), services.level(), key));
     }
 
     /**
@@ -62,7 +62,7 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerServices services) {
         return new AdvertisedAddresses(
                 new NodeEndpoints(
                         HostPort.resolveAll(settings.advertise()), settings.wireguardPort(), settings.sparePort()),
-                new ManagerServices(
+                new ManagerEndpoints(
                         settings.apiAddress().toString(),
                         new HostPort(settings.advertise(), settings.replicationPort()).toString(),
                         level,

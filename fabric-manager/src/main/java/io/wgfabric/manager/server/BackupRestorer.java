@@ -8,13 +8,13 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import io.wgfabric.core.state.model.FabricState;
-import io.wgfabric.jgroups.OfflineLog;
+import io.wgfabric.jgroups.OfflineRaftLog;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.DataDirectory.EpochState;
 import io.wgfabric.manager.storage.InitCleanupHook;
@@ -38,14 +38,14 @@ import org.jspecify.annotations.Nullable;
 public final class BackupRestorer {
     private final Backup.Header header;
     private final FabricState state;
-    private final Sealer sealer;
+    private final SecretCipher sealer;
     private final byte[] sealingKey;
 
     private BackupRestorer(Backup.Header header, FabricState state, byte[] sealingKey) {
         this.header = header;
         this.state = state;
         this.sealingKey = sealingKey;
-        sealer = new Sealer(sealingKey);
+        sealer = new SecretCipher(sealingKey);
     }
 
     /**
@@ -80,7 +80,7 @@ public final class BackupRestorer {
                     + header.sealedUnder() + ")");
         }
         byte[] key = SealingKeyFile.open(keyFile, passphrase).sealingKey();
-        BackupRestorer restorer = new BackupRestorer(header, backup.open(new Sealer(key)), key);
+        BackupRestorer restorer = new BackupRestorer(header, backup.open(new SecretCipher(key)), key);
         ClusterKeyring.open(OfflineReplica.viewOf(restorer.state), restorer.sealer);
         return restorer;
     }
@@ -139,7 +139,7 @@ public final class BackupRestorer {
             AdvertisedAddresses advertised =
                     baseAddresses.withKey(keyFile.managerKey().publicKey());
             directory.saveEpoch(new EpochState(epoch, true, null));
-            OfflineLog.create(
+            OfflineRaftLog.create(
                     directory.raftDirectory(),
                     header.cluster().text(),
                     manager.self().text(),
@@ -155,7 +155,7 @@ public final class BackupRestorer {
                     new ManagerAddressBook(manager.self(), DataDirectory.ManagerAddresses.NONE),
                     environment);
             Actor actor = Actor.system(user);
-            BootstrapSubmitter.submit(
+            BootstrapCommandSubmitter.submit(
                     fabric, actor, "recover:" + epoch, new RecoverCluster(epoch, manager.self(), reason));
             ServerLauncher.joinInitial(manager, fabric, actor, directory, settings, advertised);
             Revision revision = fabric.view().revision();

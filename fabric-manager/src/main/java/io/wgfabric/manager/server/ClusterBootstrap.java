@@ -6,7 +6,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.crypto.OperatorCredential;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.log.InProcessLog;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.replica.ReplicatedFabric;
@@ -51,8 +51,8 @@ final class ClusterBootstrap {
         InstantSource clock = environment.clock();
         SecureRandom random = new SecureRandom();
         ClusterId cluster = ClusterId.of(random.nextLong());
-        byte[] sealingKey = Sealer.generateKey();
-        Sealer sealer = new Sealer(sealingKey);
+        byte[] sealingKey = SecretCipher.generateKey();
+        SecretCipher sealer = new SecretCipher(sealingKey);
         OperatorCredential admin = OperatorCredential.generate();
         BootstrapCluster bootstrap = ClusterKeyring.bootstrap(
                 cluster,
@@ -61,7 +61,7 @@ final class ClusterBootstrap {
                 new Operator(admin.id(), "admin", Operator.AccessLevel.ADMIN, admin.hash()),
                 clock.instant());
         try (ReplicatedFabric scratch = ReplicatedFabric.open(new InProcessLog(), clock)) {
-            BootstrapSubmitter.submit(scratch, ACTOR, "init:bootstrap", bootstrap);
+            BootstrapCommandSubmitter.submit(scratch, ACTOR, "init:bootstrap", bootstrap);
             ClusterKeyring keyring = ClusterKeyring.open(scratch.view(), sealer, environment.certificateLifetime());
             return new ClusterBootstrap(sealingKey, admin, bootstrap, InitialManager.prepare(keyring, clock));
         }
@@ -91,10 +91,10 @@ final class ClusterBootstrap {
     void commit(
             ReplicatedFabric fabric, DataDirectory directory, ServerSettings settings, AdvertisedAddresses advertised)
             throws IOException {
-        BootstrapSubmitter.submit(fabric, ACTOR, "init:bootstrap", bootstrap);
+        BootstrapCommandSubmitter.submit(fabric, ACTOR, "init:bootstrap", bootstrap);
         ServerLauncher.joinInitial(manager, fabric, ACTOR, directory, settings, advertised);
         if (advertised.services().maxFeatureLevel() > FeatureLevels.INITIAL) {
-            BootstrapSubmitter.submit(
+            BootstrapCommandSubmitter.submit(
                     fabric,
                     ACTOR,
                     "init:level",

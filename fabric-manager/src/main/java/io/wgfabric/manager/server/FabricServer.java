@@ -13,13 +13,13 @@ import io.wgfabric.core.manager.PresharedKeyIssuer;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
-import io.wgfabric.core.presence.DriftDetector;
+import io.wgfabric.core.presence.NetmapDriftDetector;
 import io.wgfabric.core.presence.MonotonicClock;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.manager.rest.ManagerContext;
-import io.wgfabric.manager.rest.ObservedEndpoints;
+import io.wgfabric.manager.rest.RestApiContext;
+import io.wgfabric.manager.rest.ObservedPeerEndpoints;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.rest.auth.PermissiveClientTrustManager;
 import io.wgfabric.manager.storage.DataDirectory;
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 public final class FabricServer implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(FabricServer.class.getName());
 
-    private final ManagerContext context;
+    private final RestApiContext context;
     private final ServerSettings settings;
     private final IdentityStore node;
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -56,7 +56,7 @@ public final class FabricServer implements AutoCloseable {
     /** The resources to close, in reverse order of creation. */
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 
-    private FabricServer(ManagerContext context, ServerSettings settings, IdentityStore node) {
+    private FabricServer(RestApiContext context, ServerSettings settings, IdentityStore node) {
         this.context = context;
         this.settings = settings;
         this.node = node;
@@ -189,9 +189,9 @@ public final class FabricServer implements AutoCloseable {
                 ClusterKeyring.tracking(fabric::view, sealingKeyUpdater::sealerFor, environment.certificateLifetime());
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RejectionAggregator refusals = new RejectionAggregator();
-        PresenceTracker presence = new PresenceTracker(new MonotonicClock(environment.clock()));
+        NodePresenceTracker presence = new NodePresenceTracker(new MonotonicClock(environment.clock()));
         fabric.onDatagram(presence::onGossip);
-        ManagerContext context = new ManagerContext(
+        RestApiContext context = new RestApiContext(
                 fabric,
                 keyring,
                 new NodeAdmission(
@@ -210,8 +210,8 @@ public final class FabricServer implements AutoCloseable {
                 netmaps,
                 refusals,
                 presence,
-                new ObservedEndpoints(),
-                new DriftDetector(),
+                new ObservedPeerEndpoints(),
+                new NetmapDriftDetector(),
                 node.identity().node(),
                 fabric.clock());
         FabricServer server = new FabricServer(context, settings, node);
@@ -245,7 +245,7 @@ public final class FabricServer implements AutoCloseable {
                         new PermissiveClientTrustManager(
                                 credentials.trustBundle().activeCa()),
                         settings));
-        BackgroundTasks tasks = new BackgroundTasks(
+        ManagerBackgroundTasks tasks = new ManagerBackgroundTasks(
                 context,
                 settings,
                 advertised,
@@ -254,7 +254,7 @@ public final class FabricServer implements AutoCloseable {
                 new ManagerCertificateRenewer(
                         node, credentials, context.fabric().clock()),
                 directory,
-                () -> RemovalDetector.of(directory, credentials, context.fabric()),
+                () -> ManagerRemovalDetector.of(directory, credentials, context.fabric()),
                 this::onRemoved,
                 this::onHalted);
         resources.addFirst(tasks);

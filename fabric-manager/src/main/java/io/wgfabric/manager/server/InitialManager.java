@@ -45,7 +45,7 @@ record InitialManager(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair, X
             ServerSettings settings,
             AdvertisedAddresses advertised) {
         NodeName name = new NodeName(settings.name());
-        BootstrapSubmitter.submit(
+        BootstrapCommandSubmitter.submit(
                 fabric,
                 actor,
                 "first-manager:" + self,

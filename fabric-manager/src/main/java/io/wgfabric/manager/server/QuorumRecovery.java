@@ -6,7 +6,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.ClusterTrustManager;
@@ -14,7 +14,7 @@ import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
 import io.wgfabric.core.storage.IdentityStore;
-import io.wgfabric.jgroups.OfflineLog;
+import io.wgfabric.jgroups.OfflineRaftLog;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.DataDirectory.EpochState;
 import io.wgfabric.manager.storage.DataDirectory.ManagerAddresses;
@@ -115,7 +115,7 @@ public final class QuorumRecovery implements AutoCloseable {
             }
             OfflineReplica replay = new OfflineReplica();
             boolean voter;
-            try (OfflineLog log = openStoppedLog(directory, identity)) {
+            try (OfflineRaftLog log = openStoppedLog(directory, identity)) {
                 log.replay(replay);
                 voter = log.voters().contains(identity.node().text());
             }
@@ -127,8 +127,8 @@ public final class QuorumRecovery implements AutoCloseable {
         }
     }
 
-    private static OfflineLog openStoppedLog(DataDirectory directory, IdentityStore.Identity identity) throws IOException {
-        return OfflineLog.open(
+    private static OfflineRaftLog openStoppedLog(DataDirectory directory, IdentityStore.Identity identity) throws IOException {
+        return OfflineRaftLog.open(
                 directory.raftDirectory(),
                 identity.cluster().text(),
                 identity.node().text());
@@ -236,10 +236,10 @@ public final class QuorumRecovery implements AutoCloseable {
     }
 
     /** Returns the other managers in the stored state, by name. */
-    private Map<String, ManagerServices> otherManagers() {
-        Map<String, ManagerServices> others = new LinkedHashMap<>();
+    private Map<String, ManagerEndpoints> otherManagers() {
+        Map<String, ManagerEndpoints> others = new LinkedHashMap<>();
         for (Node node : storedView.nodes()) {
-            ManagerServices services = node.services();
+            ManagerEndpoints services = node.services();
             if (services != null && !node.id().equals(identity.node())) {
                 others.put(node.name().text(), services);
             }
@@ -265,7 +265,7 @@ public final class QuorumRecovery implements AutoCloseable {
     }
 
     void makeSoleVoter() throws IOException {
-        try (OfflineLog log = openStoppedLog(directory, identity)) {
+        try (OfflineRaftLog log = openStoppedLog(directory, identity)) {
             log.forceSingleVoter();
         }
     }
@@ -283,7 +283,7 @@ public final class QuorumRecovery implements AutoCloseable {
                 new ManagerAddressBook(identity.node(), ManagerAddresses.NONE),
                 environment);
         try (fabric) {
-            BootstrapSubmitter.submit(
+            BootstrapCommandSubmitter.submit(
                     fabric,
                     Actor.system(pending.who()),
                     "recover:" + plan.epoch(),

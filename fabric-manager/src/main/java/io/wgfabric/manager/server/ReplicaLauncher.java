@@ -16,7 +16,7 @@ import java.time.InstantSource;
 final class ReplicaLauncher {
     private final ReplicationAuthorizer authorizer = new ReplicationAuthorizer();
     private final ManagerCredentials credentials;
-    private final CertificateIdentities identities;
+    private final CertificateNodeIdResolver identities;
     private final ManagerAddressBook addressBook;
 
     /**
@@ -29,7 +29,7 @@ final class ReplicaLauncher {
             ClusterId cluster, ManagerCredentials credentials, ManagerAddressBook addressBook, InstantSource clock) {
         this.clock = clock;
         this.credentials = credentials;
-        identities = new CertificateIdentities(cluster, credentials::trustBundle);
+        identities = new CertificateNodeIdResolver(cluster, credentials::trustBundle);
         this.addressBook = addressBook;
     }
 

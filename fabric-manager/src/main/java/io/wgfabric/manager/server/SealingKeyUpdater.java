@@ -4,7 +4,7 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.manager.storage.SealingKeyFile;
 import java.io.IOException;
@@ -62,8 +62,8 @@ final class SealingKeyUpdater {
         }
     }
 
-    Sealer sealerFor(FabricView view) {
-        return new Sealer(keyFor(view).toArray());
+    SecretCipher sealerFor(FabricView view) {
+        return new SecretCipher(keyFor(view).toArray());
     }
 
     private void catchUp(FabricView view) throws IOException {

@@ -260,18 +260,18 @@ final class ServerLauncher {
             }
             Runnable renewal = renewalTask(directory, credentials, fabric, keyFile, environment);
             renewal.run();
-            ReplicaCatchUp.await(
+            ReplicaCatchUpWaiter.await(
                     fabric,
                     identity.node(),
                     addressBook,
-                    RemovalDetector.of(directory, credentials, fabric),
+                    ManagerRemovalDetector.of(directory, credentials, fabric),
                     renewal,
                     environment.progress());
             FabricServer server = FabricServer.serve(
                     directory, settings, advertised, addressBook, fabric, environment, keyFile, credentials);
             if (awaitVoter) {
                 try {
-                    ReplicaCatchUp.awaitVoter(fabric, identity.node(), environment.progress());
+                    ReplicaCatchUpWaiter.awaitVoter(fabric, identity.node(), environment.progress());
                 } catch (IOException | RuntimeException e) {
                     server.close();
                     throw e;

@@ -2,14 +2,14 @@ package io.wgfabric.manager.storage;
 
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.storage.NodeFile;
-import io.wgfabric.jgroups.OfflineLog;
+import io.wgfabric.jgroups.OfflineRaftLog;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -82,11 +82,11 @@ public final class DataDirectory implements AutoCloseable {
                     managers.stream()
                             .filter(node -> !node.id().equals(self))
                             .flatMap(node -> Stream.ofNullable(node.services()))
-                            .map(ManagerServices::replication)
+                            .map(ManagerEndpoints::replication)
                             .toList(),
                     managers.stream()
                             .flatMap(node -> Stream.ofNullable(node.services()))
-                            .map(ManagerServices::api)
+                            .map(ManagerEndpoints::api)
                             .toList());
         }
 
@@ -260,7 +260,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public boolean hasLog() {
-        return OfflineLog.exists(root.resolve(RAFT));
+        return OfflineRaftLog.exists(root.resolve(RAFT));
     }
 
     /**

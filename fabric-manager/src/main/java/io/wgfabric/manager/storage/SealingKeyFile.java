@@ -2,7 +2,7 @@ package io.wgfabric.manager.storage;
 
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.ManagerKey;
+import io.wgfabric.core.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.crypto.PassphraseCipher;
 import io.wgfabric.core.storage.AtomicFiles;
 import java.io.IOException;
@@ -56,12 +56,12 @@ public final class SealingKeyFile {
     }
 
     private final Path file;
-    private final ManagerKey managerKey;
+    private final ManagerEncryptionKey managerKey;
     private byte @Nullable [] sealingKey;
     private @Nullable PassphraseCipher lock;
 
     private SealingKeyFile(
-            Path file, ManagerKey managerKey, byte @Nullable [] sealingKey, @Nullable PassphraseCipher lock) {
+            Path file, ManagerEncryptionKey managerKey, byte @Nullable [] sealingKey, @Nullable PassphraseCipher lock) {
         this.file = file;
         this.managerKey = managerKey;
         this.sealingKey = sealingKey;
@@ -82,7 +82,7 @@ public final class SealingKeyFile {
         byte[] secret = passphrase.read(false);
         SealingKeyFile created = new SealingKeyFile(
                 file,
-                ManagerKey.generate(),
+                ManagerEncryptionKey.generate(),
                 sealingKey == null ? null : sealingKey.clone(),
                 secret == null ? null : createLock(secret));
         created.write();
@@ -175,7 +175,7 @@ public final class SealingKeyFile {
                             + " encrypt it with ''fabric server passphrase''",
                     file);
         }
-        return new SealingKeyFile(file, ManagerKey.of(managerKey), stored.sealingKey(), null);
+        return new SealingKeyFile(file, ManagerEncryptionKey.of(managerKey), stored.sealingKey(), null);
     }
 
     private static SealingKeyFile unlock(
@@ -188,12 +188,12 @@ public final class SealingKeyFile {
         try {
             PassphraseCipher lock = PassphraseCipher.of(locked, secret);
             byte[] plaintext = lock.decrypt(locked);
-            byte[] managerKey = Arrays.copyOf(plaintext, ManagerKey.SECRET_BYTES);
-            byte[] sealingKey = plaintext.length == ManagerKey.SECRET_BYTES
+            byte[] managerKey = Arrays.copyOf(plaintext, ManagerEncryptionKey.SECRET_BYTES);
+            byte[] sealingKey = plaintext.length == ManagerEncryptionKey.SECRET_BYTES
                     ? null
-                    : Arrays.copyOfRange(plaintext, ManagerKey.SECRET_BYTES, plaintext.length);
+                    : Arrays.copyOfRange(plaintext, ManagerEncryptionKey.SECRET_BYTES, plaintext.length);
             try {
-                return new SealingKeyFile(file, ManagerKey.of(managerKey), sealingKey, lock);
+                return new SealingKeyFile(file, ManagerEncryptionKey.of(managerKey), sealingKey, lock);
             } finally {
                 Arrays.fill(plaintext, (byte) 0);
                 Arrays.fill(managerKey, (byte) 0);
@@ -203,7 +203,7 @@ public final class SealingKeyFile {
         }
     }
 
-    public ManagerKey managerKey() {
+    public ManagerEncryptionKey managerKey() {
         return managerKey;
     }
 

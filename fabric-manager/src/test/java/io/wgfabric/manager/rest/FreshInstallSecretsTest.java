@@ -9,7 +9,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.PassphraseCipher;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.TestCluster;
@@ -106,7 +106,7 @@ class FreshInstallSecretsTest {
     @Test
     void noncesAreNeverReused() throws Exception {
         byte[] secret = new byte[32];
-        Sealer sealer = new Sealer(Sealer.generateKey());
+        SecretCipher sealer = new SecretCipher(SecretCipher.generateKey());
         PassphraseCipher lock = PassphraseCipher.create("correct horse".getBytes(StandardCharsets.UTF_8));
         Set<String> nonces = new HashSet<>();
         int count = 0;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.node.PairReport;
+import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.manager.rest.openapi.OpenApiGenerator;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ class OpenApiContractTest {
     @BeforeEach
     void start() throws Exception {
         manager = TestManager.start();
-        CallerFixture.registerManagerKey(manager);
+        ApiCallerFixture.registerManagerKey(manager);
         openApi = OpenApiValidator.of(manager);
     }
 
@@ -82,13 +82,13 @@ class OpenApiContractTest {
 
     @Test
     void pagesAddUpToFullList() throws Exception {
-        List<PairReport> pairs = new ArrayList<>();
+        List<TunnelReport> pairs = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            NodeId node = CallerFixture.newNode(manager);
+            NodeId node = ApiCallerFixture.newNode(manager);
             manager.context
                     .presence()
                     .recordHeartbeat(node, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
-            pairs.add(PairReport.direct(node, null)); // null: the handshake age would change between responses
+            pairs.add(TunnelReport.direct(node, null)); // null: the handshake age would change between responses
             manager.issueToken(Role.PEER, 1);
         }
         manager.context
@@ -145,7 +145,7 @@ class OpenApiContractTest {
                 continue;
             }
             String otherPath = body == null
-                    ? SampleRequests.path(route, CallerFixture.newNode(manager).text(), manager)
+                    ? SampleRequests.path(route, ApiCallerFixture.newNode(manager).text(), manager)
                     : path;
             TestResponse other = send(caller.client(), route, otherPath, SampleRequests.body(route, manager), key);
             assertEquals("request-id-reused", other.slug(), route + ": " + other.body());
@@ -179,7 +179,7 @@ class OpenApiContractTest {
     /** Returns a client that may use the route and a node that it may target. */
     private AuthorizedCaller authorizedCaller(String route) throws Exception {
         if (openApi.isForOperators(route)) {
-            NodeId node = CallerFixture.newNode(manager);
+            NodeId node = ApiCallerFixture.newNode(manager);
             SampleRequests.prepare(route, node, manager);
             return new AuthorizedCaller(manager.operatorClient(), node);
         }

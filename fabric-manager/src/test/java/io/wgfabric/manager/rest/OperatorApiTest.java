@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.log.LogStatus;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.ArrayList;
 import java.util.List;
@@ -169,7 +169,7 @@ class OperatorApiTest {
         assertEquals(1 << 21, row.path("traffic").path("sentBytes").asInt());
         assertEquals(3, row.path("applied").asInt());
         assertTrue(row.path("lastSeen").isString());
-        manager.clock.advance(PresenceTracker.OFFLINE_AFTER);
+        manager.clock.advance(NodePresenceTracker.OFFLINE_AFTER);
         assertEquals("offline", get("/v1/nodes/peer").path("status").asString());
     }
 

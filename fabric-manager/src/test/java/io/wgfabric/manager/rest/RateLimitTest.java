@@ -20,10 +20,10 @@ import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.auth.OidcAuthenticator;
-import io.wgfabric.manager.rest.auth.SessionStore;
-import io.wgfabric.manager.rest.routing.Caller;
-import io.wgfabric.manager.rest.routing.Problem;
-import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.auth.WebUiSessionStore;
+import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ProblemDetails;
+import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import java.security.KeyPair;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -43,7 +43,7 @@ class RateLimitTest {
             TestResponse response = anonymous.send("GET", "/v1/nodes");
 
             assertEquals("rate-limited", response.slug(), response.body());
-            assertEquals(Problem.RETRY_AFTER, response.retryAfter());
+            assertEquals(ProblemDetails.RETRY_AFTER, response.retryAfter());
             assertEquals(200, manager.operatorClient().send("GET", "/v1/nodes").status());
             assertTrue(manager.operatorClient()
                     .send("GET", "/metrics")
@@ -125,21 +125,21 @@ class RateLimitTest {
                     new ClusterTrustManager(() -> trustedCas, cluster, identity -> true, clock),
                     new RejectionAggregator(),
                     new RateLimiter(() -> 0, 1, 1),
-                    new SessionStore(clock),
+                    new WebUiSessionStore(clock),
                     new OidcAuthenticator(embedded.fabric(), clock),
                     clock);
             for (int i = 0; i < AuthFilter.OPERATOR_WRITE_BURST; i++) {
                 auth.rateLimitWrite(caller(1, AccessLevel.OPERATOR));
                 auth.rateLimitWrite(caller(2, AccessLevel.ADMIN));
             }
-            assertThrows(ProblemException.class, () -> auth.rateLimitWrite(caller(1, AccessLevel.OPERATOR)));
+            assertThrows(ProblemDetailsException.class, () -> auth.rateLimitWrite(caller(1, AccessLevel.OPERATOR)));
             auth.rateLimitWrite(caller(2, AccessLevel.ADMIN));
             auth.rateLimitWrite(caller(3, AccessLevel.OPERATOR));
         }
     }
 
-    private static Caller caller(int number, AccessLevel access) {
-        return new Caller.OperatorUser(
+    private static ApiCaller caller(int number, AccessLevel access) {
+        return new ApiCaller.OperatorUser(
                 new Operator(OperatorId.of(number), "o" + number, access, Bytes.of(new byte[32])), "127.0.0.1");
     }
 

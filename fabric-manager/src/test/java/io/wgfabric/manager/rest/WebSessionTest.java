@@ -13,8 +13,8 @@ import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.rest.auth.CsrfGuard;
-import io.wgfabric.manager.rest.auth.SessionStore;
-import io.wgfabric.manager.rest.routing.Problem;
+import io.wgfabric.manager.rest.auth.WebUiSessionStore;
+import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -90,7 +90,7 @@ class WebSessionTest {
     }
 
     private static String slug(HttpResponse<String> response) {
-        return Json.mapper().readTree(response.body()).path("type").asString("").replace(Problem.PREFIX, "");
+        return Json.mapper().readTree(response.body()).path("type").asString("").replace(ProblemDetails.PREFIX, "");
     }
 
     @Test
@@ -103,7 +103,7 @@ class WebSessionTest {
                 setCookie.matches("__Host-fabric=[A-Za-z0-9_-]{43}; Path=/; Secure; HttpOnly; SameSite=Strict"),
                 setCookie);
         assertEquals("no-store", signedIn.headers().firstValue("cache-control").orElse(""));
-        String secret = cookie(signedIn).substring(SessionStore.COOKIE.length() + 1);
+        String secret = cookie(signedIn).substring(WebUiSessionStore.COOKIE.length() + 1);
         assertFalse(signedIn.body().contains(secret));
         assertFalse(signedIn.body().contains(manager.operator.reveal()));
         assertEquals(200, readStatus(cookie(signedIn)));
@@ -127,11 +127,11 @@ class WebSessionTest {
     @Test
     void sessionExpiresAfterIdleTimeout() throws Exception {
         String cookie = cookie(signIn(manager.operator));
-        manager.clock.advance(SessionStore.IDLE_TIMEOUT.minusSeconds(1));
+        manager.clock.advance(WebUiSessionStore.IDLE_TIMEOUT.minusSeconds(1));
         assertEquals(200, readStatus(cookie));
-        manager.clock.advance(SessionStore.IDLE_TIMEOUT.minusSeconds(1));
+        manager.clock.advance(WebUiSessionStore.IDLE_TIMEOUT.minusSeconds(1));
         assertEquals(200, readStatus(cookie));
-        manager.clock.advance(SessionStore.IDLE_TIMEOUT);
+        manager.clock.advance(WebUiSessionStore.IDLE_TIMEOUT);
 
         assertEquals(401, readStatus(cookie));
     }
@@ -139,8 +139,8 @@ class WebSessionTest {
     @Test
     void activeSessionExpiresAfterMaxLifetime() throws Exception {
         String cookie = cookie(signIn(manager.operator));
-        Duration step = SessionStore.IDLE_TIMEOUT.minusSeconds(1);
-        for (Duration elapsed = step; elapsed.compareTo(SessionStore.MAX_LIFETIME) < 0; elapsed = elapsed.plus(step)) {
+        Duration step = WebUiSessionStore.IDLE_TIMEOUT.minusSeconds(1);
+        for (Duration elapsed = step; elapsed.compareTo(WebUiSessionStore.MAX_LIFETIME) < 0; elapsed = elapsed.plus(step)) {
             manager.clock.advance(step);
             assertEquals(200, readStatus(cookie));
         }
@@ -193,7 +193,7 @@ class WebSessionTest {
                         .statusCode());
 
         String expired = manager.newSignInCode();
-        manager.clock.advance(SessionStore.LINK_LIFETIME);
+        manager.clock.advance(WebUiSessionStore.LINK_LIFETIME);
         assertEquals(401, redeemLink(expired).statusCode());
     }
 
@@ -230,13 +230,13 @@ class WebSessionTest {
     void sessionLimitEvictsOldestOfSameOperator() throws Exception {
         String otherCookie = cookie(signIn(createOperator(AccessLevel.VIEWER)));
         List<String> cookies = new ArrayList<>();
-        for (int i = 0; i <= SessionStore.MAX_PER_OWNER; i++) {
+        for (int i = 0; i <= WebUiSessionStore.MAX_PER_OWNER; i++) {
             cookies.add(cookie(signIn(manager.operator)));
         }
 
         assertEquals(401, readStatus(cookies.get(0)));
         assertEquals(200, readStatus(cookies.get(1)));
-        assertEquals(200, readStatus(cookies.get(SessionStore.MAX_PER_OWNER)));
+        assertEquals(200, readStatus(cookies.get(WebUiSessionStore.MAX_PER_OWNER)));
         assertEquals(200, readStatus(otherCookie));
     }
 
@@ -296,7 +296,7 @@ class WebSessionTest {
         for (String route : openApi.routes()) {
             String[] parts = route.split(" ", 2);
             if (!parts[0].equals("GET") && openApi.isForOperators(route)) {
-                NodeId node = CallerFixture.newNode(manager);
+                NodeId node = ApiCallerFixture.newNode(manager);
                 String path = parts[1].replaceAll("\\{[a-z]+}", node.text());
                 assertEquals(
                         ProblemType.CROSS_SITE.slug(), slug(send(parts[0], path, "{}", withCookie(cookie))), route);
@@ -314,7 +314,7 @@ class WebSessionTest {
                     .build();
             HttpRequest request = HttpRequest.newBuilder(
                             URI.create("https://127.0.0.1:" + limited.port() + "/v1/nodes"))
-                    .header("Cookie", SessionStore.COOKIE + "=" + "A".repeat(43))
+                    .header("Cookie", WebUiSessionStore.COOKIE + "=" + "A".repeat(43))
                     .timeout(Duration.ofSeconds(20))
                     .build();
             for (int i = 0; i < 3; i++) {

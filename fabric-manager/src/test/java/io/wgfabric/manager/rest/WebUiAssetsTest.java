@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.manager.rest.routing.Problem;
+import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -141,7 +141,7 @@ class WebUiAssetsTest {
 
             assertTrue(
                     response.statusCode() == 404 || response.statusCode() == 400, path + " " + response.statusCode());
-            assertEquals(Problem.MEDIA_TYPE, header(response, "content-type"), path);
+            assertEquals(ProblemDetails.MEDIA_TYPE, header(response, "content-type"), path);
         }
     }
 }

@@ -51,7 +51,7 @@ class AgentAdmissionTest {
     void start() throws Exception {
         cluster = new TestCluster(root);
         cluster.init("m1");
-        operator = ManagerClients.forDataDirectory(cluster.dataDirectory("m1"));
+        operator = ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"));
     }
 
     @AfterEach

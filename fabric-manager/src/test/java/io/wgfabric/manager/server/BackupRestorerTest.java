@@ -17,7 +17,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.backup.BackupException;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.state.model.AuditChain;
@@ -73,7 +73,7 @@ class BackupRestorerTest {
     private Path backup(String manager) throws IOException {
         Path file = root.resolve("backup");
         try (InputStream in =
-                ManagerClients.forDataDirectory(cluster.dataDirectory(manager)).openStream("/v1/backup")) {
+                ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory(manager)).openStream("/v1/backup")) {
             Files.write(file, in.readAllBytes());
         }
         Files.copy(cluster.dataDirectory(manager).resolve("sealing.key"), root.resolve("key"));
@@ -92,7 +92,7 @@ class BackupRestorerTest {
     private FabricState backupState() throws IOException {
         byte[] key = SealingKeyFile.open(root.resolve("key"), PassphraseProvider.NONE)
                 .sealingKey();
-        return Backup.parse(Files.readAllBytes(root.resolve("backup"))).open(new Sealer(key));
+        return Backup.parse(Files.readAllBytes(root.resolve("backup"))).open(new SecretCipher(key));
     }
 
     @Test

@@ -55,7 +55,7 @@ class CaRotationTest {
     private Path root;
 
     private ControlClient admin() throws IOException {
-        return ManagerClients.forDataDirectory(root.resolve("m1"));
+        return ManagerApiClientFactory.forDataDirectory(root.resolve("m1"));
     }
 
     private void rotate() throws IOException {
@@ -199,7 +199,7 @@ class CaRotationTest {
                 assertTrue(attacker.canAccessApi(manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, overlapBundle));
             }
             Bytes pinnedCa = OperatorFile.read(file).authority();
-            var unused = ManagerClients.forOperator(file).call("GET", "/v1/nodes", null, String.class);
+            var unused = ManagerApiClientFactory.forOperator(file).call("GET", "/v1/nodes", null, String.class);
             assertNotEquals(pinnedCa, OperatorFile.read(file).authority());
             assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
             InputStream watchStream = NodeClientFactory.of(stalePeer.store(), List.of(api(managers.get(1))))
@@ -230,7 +230,7 @@ class CaRotationTest {
             assertEquals(8, latest.members().size());
             assertThrows(CryptoException.class, () -> onlinePeer.acceptNetmap(attacker.forgeNetmap(latest)));
             assertThrows(ControlException.class, () -> TestPeer.join(root.resolve("too-late"), oldToken));
-            assertFalse(ManagerClients.forOperator(file)
+            assertFalse(ManagerApiClientFactory.forOperator(file)
                     .call("GET", "/v1/nodes", null, String.class)
                     .isEmpty());
             TestPeer lastPeer =
@@ -244,7 +244,7 @@ class CaRotationTest {
     private void restore(FabricServer server, Path dataDirectory, TestCluster cluster, String newName)
             throws IOException {
         Path backup = root.resolve(newName + ".backup");
-        try (InputStream in = ManagerClients.forDataDirectory(dataDirectory).openStream("/v1/backup")) {
+        try (InputStream in = ManagerApiClientFactory.forDataDirectory(dataDirectory).openStream("/v1/backup")) {
             Files.write(backup, in.readAllBytes());
         }
         Path key = Files.copy(dataDirectory.resolve("sealing.key"), root.resolve(newName + ".key"));
@@ -273,7 +273,7 @@ class CaRotationTest {
                 assertEquals(2, peer.acceptNetmap(peer.awaitNetmap()).epoch());
             }
             renewCertificate(offlinePeer);
-            var unused = ManagerClients.forOperator(file)
+            var unused = ManagerApiClientFactory.forOperator(file)
                     .call("POST", "/v1/signing-keys/authority/retire", Map.of("generation", 1), String.class);
             awaitRotated(second, root.resolve("m2"), 2);
 

@@ -47,7 +47,7 @@ class ConstantTimeComparisonTest {
             "PublicKey.java", "public keys",
             "JsonSchemaGenerator.java", "method parameters",
             "SecretBuffer.java", "terminator bytes of a response",
-            "Signatures.java", "common prefix of encoded public keys",
+            "SignatureProviders.java", "common prefix of encoded public keys",
             "UapiCodec.java", "field names, not values");
 
     private static Map<Path, String> sources() throws IOException {

@@ -234,7 +234,7 @@ class CredentialLifecycleTest {
                                         List.of(api),
                                         adminFile.authority(),
                                         credential.reveal())));
-                ControlClient client = ManagerClients.forOperator(file);
+                ControlClient client = ManagerApiClientFactory.forOperator(file);
                 await().atMost(TIMEOUT)
                         .ignoreException(ControlException.class)
                         .until(() -> !client.call("GET", "/v1/tokens", null, String.class)

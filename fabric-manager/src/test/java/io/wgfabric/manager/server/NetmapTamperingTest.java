@@ -29,7 +29,7 @@ import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapSigner;
-import io.wgfabric.core.netmap.SignedDelta;
+import io.wgfabric.core.netmap.SignedNetmapDelta;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.manager.server.CompromisedManagerProxy.StreamInterceptor;
 import io.wgfabric.manager.storage.ServerSettings;
@@ -161,7 +161,7 @@ class NetmapTamperingTest {
                 false);
         server = FabricServer.init(root.resolve("m1"), settings, TestCluster.pools(), TestCluster.environment());
         proxy = new CompromisedManagerProxy(new NodeStore(root.resolve("m1/node")), advertisedPort, upstreamPort);
-        operator = ManagerClients.forDataDirectory(root.resolve("m1"));
+        operator = ManagerApiClientFactory.forDataDirectory(root.resolve("m1"));
         operator.setManagers(List.of("127.0.0.1:" + upstreamPort));
         node = new NodeStore(root.resolve("peer"));
         JoinClient.join(
@@ -281,7 +281,7 @@ class NetmapTamperingTest {
                 "forged",
                 replacing(line -> line.startsWith("{\"signature\"")
                         ? forger.sign(Json.mapper()
-                                        .readValue(SignedDelta.parse(line).payload(), NetmapDelta.class))
+                                        .readValue(SignedNetmapDelta.parse(line).payload(), NetmapDelta.class))
                                 .line()
                         : line),
                 true);

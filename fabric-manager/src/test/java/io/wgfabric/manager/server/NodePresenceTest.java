@@ -10,7 +10,7 @@ import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.manager.storage.DataDirectory;
 import java.io.IOException;
@@ -63,7 +63,7 @@ class NodePresenceTest {
     }
 
     private static List<String> api(FabricServer server) {
-        ManagerServices services = Objects.requireNonNull(server.self().services());
+        ManagerEndpoints services = Objects.requireNonNull(server.self().services());
         return List.of(services.api());
     }
 

@@ -16,7 +16,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.security.Actor;
@@ -70,7 +70,7 @@ class ReplicationAuthorizerTest {
                             new NodeName("m" + manager),
                             new NodeKeys(key(2 * manager), key(2 * manager + 1)),
                             new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
-                            new ManagerServices("m:7443", "m:7800")));
+                            new ManagerEndpoints("m:7443", "m:7800")));
         }
     }
 
@@ -142,7 +142,7 @@ class ReplicationAuthorizerTest {
                 new InternalCommand.UpdateNode(
                         NodeId.of(2),
                         new NodeEndpoints(List.of(Address.parse("10.0.200.7")), 51820, 51821),
-                        new ManagerServices("m:7443", "m:7800")));
+                        new ManagerEndpoints("m:7443", "m:7800")));
         assertTrue(
                 newAuthorizer(LogStatus.Role.LEADER).isAllowedSource(overlayAddress(12)),
                 "a manager's underlay address should be allowed");

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.KeyPairs;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.OperatorFile;
@@ -41,14 +41,14 @@ class SecretsOnDiskTest {
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer first = cluster.init("m1");
             FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
-            ManagerClients.forDataDirectory(cluster.dataDirectory("m1"))
+            ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
                     .call("PUT", "/v1/mesh/preshared-keys", Map.of("on", true), JsonNode.class);
             registerSecrets(cluster, first, "first ");
             snapshot(first, second);
             assertEquals(
                     Set.of("m1/sealing.key: first sealing key", "m2/sealing.key: first sealing key"), findSecrets());
 
-            ManagerClients.forDataDirectory(cluster.dataDirectory("m1"))
+            ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
                     .call("POST", "/v1/sealing-key/rotate", null, Void.class);
             for (String name : List.of("m1", "m2")) {
                 await().until(() -> SealingKeyRotation.unsealsAll(first.fabric().view(), key(cluster, name)));
@@ -75,7 +75,7 @@ class SecretsOnDiskTest {
     private void registerSecrets(TestCluster cluster, FabricServer server, String prefix) throws IOException {
         byte[] sealingKey = key(cluster, "m1");
         scanner.register(prefix + "sealing key", sealingKey);
-        Sealer sealer = new Sealer(sealingKey);
+        SecretCipher sealer = new SecretCipher(sealingKey);
         server.fabric()
                 .view()
                 .sealedSecrets()

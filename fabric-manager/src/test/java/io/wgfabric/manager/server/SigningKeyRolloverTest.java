@@ -53,7 +53,7 @@ class SigningKeyRolloverTest {
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer first = cluster.init("m1");
             FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
-            ControlClient admin = ManagerClients.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
+            ControlClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
             String oldToken = TestCluster.issueToken(first, Role.PEER, 0);
             rotate(admin, SigningKeyType.TOKEN);
             TestPeer.join(root.resolve("known"), oldToken);
@@ -80,7 +80,7 @@ class SigningKeyRolloverTest {
             TestPeer offlinePeer = TestPeer.join(root.resolve("away"), TestCluster.issueToken(first, Role.PEER, 1));
             String oldSignedNetmap = onlinePeer.awaitNetmap();
             Netmap oldNetmap = onlinePeer.acceptNetmap(oldSignedNetmap);
-            ControlClient admin = ManagerClients.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
+            ControlClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
 
             rotate(admin, SigningKeyType.CONFIG);
             awaitActive(List.of(first), SigningKeyType.CONFIG, 2);
@@ -100,7 +100,7 @@ class SigningKeyRolloverTest {
     void restartedManagerSignsWithNewKeys() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer first = cluster.init("m1");
-            ControlClient admin = ManagerClients.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
+            ControlClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
             rotate(admin, SigningKeyType.TOKEN);
             rotate(admin, SigningKeyType.CONFIG);
             awaitActive(List.of(first), SigningKeyType.TOKEN, 2);

@@ -11,7 +11,7 @@ import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.ClusterKeyring;
@@ -51,7 +51,7 @@ final class StolenCaAttacker {
     static StolenCaAttacker steal(FabricServer server, Path dataDirectory) throws IOException {
         byte[] sealingKey = SealingKeyFile.open(dataDirectory.resolve("sealing.key"), PassphraseProvider.NONE)
                 .sealingKey();
-        ClusterKeyring keyring = ClusterKeyring.open(server.fabric().view(), new Sealer(sealingKey));
+        ClusterKeyring keyring = ClusterKeyring.open(server.fabric().view(), new SecretCipher(sealingKey));
         return new StolenCaAttacker(
                 keyring.cluster(), keyring.ca(), server.self().id());
     }

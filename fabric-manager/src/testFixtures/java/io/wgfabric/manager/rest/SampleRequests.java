@@ -207,7 +207,7 @@ final class SampleRequests {
             return path + "?from=10.9.9.9&to=internet&port=icmp";
         }
         if (path.endsWith("/approve")) {
-            return path.replace("{id}", CallerFixture.newPendingNode(manager).text());
+            return path.replace("{id}", ApiCallerFixture.newPendingNode(manager).text());
         }
         if (path.startsWith("/v1/tokens/{id}")) {
             return path.replace(

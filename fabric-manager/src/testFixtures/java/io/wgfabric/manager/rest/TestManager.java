@@ -12,7 +12,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.security.Actor;
@@ -29,7 +29,7 @@ import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.log.InProcessLog;
@@ -39,8 +39,8 @@ import io.wgfabric.core.manager.PresharedKeyIssuer;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
-import io.wgfabric.core.presence.DriftDetector;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NetmapDriftDetector;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FeatureLevels;
@@ -74,7 +74,7 @@ final class TestManager implements AutoCloseable {
     final AdjustableClock clock = new AdjustableClock();
     private final Instant startedAt = clock.instant();
     final FaultInjectingLog log = new FaultInjectingLog(new InProcessLog());
-    final ManagerContext context;
+    final RestApiContext context;
     final SSLContext managerTls;
     final OperatorCredential operator = OperatorCredential.generate();
     private final ServerSettings settings = TestCluster.settings("m1");
@@ -90,8 +90,8 @@ final class TestManager implements AutoCloseable {
     private TestManager(AccessLevel access, Duration stallTimeout, int burst, HttpFrontend frontend) {
         ClusterId cluster = ClusterId.of(RANDOM.nextLong());
         NodeId self = NodeId.of(RANDOM.nextLong());
-        byte[] sealingKey = Sealer.generateKey();
-        Sealer sealer = new Sealer(sealingKey);
+        byte[] sealingKey = SecretCipher.generateKey();
+        SecretCipher sealer = new SecretCipher(sealingKey);
         ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
         submit(
                 fabric,
@@ -110,14 +110,14 @@ final class TestManager implements AutoCloseable {
                         new NodeName("m1"),
                         newKeys(),
                         endpoints(),
-                        new ManagerServices("127.0.0.1:1", "127.0.0.1:2", FeatureLevels.LATEST, null)));
+                        new ManagerEndpoints("127.0.0.1:1", "127.0.0.1:2", FeatureLevels.LATEST, null)));
         submit(fabric, new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RejectionAggregator rejections = new RejectionAggregator();
-        PresenceTracker presence = new PresenceTracker(clock);
-        context = new ManagerContext(
+        NodePresenceTracker presence = new NodePresenceTracker(clock);
+        context = new RestApiContext(
                 fabric,
                 keyring,
                 new NodeAdmission(
@@ -130,8 +130,8 @@ final class TestManager implements AutoCloseable {
                 netmaps,
                 rejections,
                 presence,
-                new ObservedEndpoints(),
-                new DriftDetector(),
+                new ObservedPeerEndpoints(),
+                new NetmapDriftDetector(),
                 self,
                 clock);
         KeyPair keyPair = KeyPairs.generateP256();
@@ -290,7 +290,7 @@ final class TestManager implements AutoCloseable {
                 newKeys(),
                 endpoints(),
                 role == Role.MGMT
-                        ? new ManagerServices("127.0.0.1:7443", "127.0.0.1:7800", FeatureLevels.LATEST, null)
+                        ? new ManagerEndpoints("127.0.0.1:7443", "127.0.0.1:7800", FeatureLevels.LATEST, null)
                         : null,
                 Certificates.createCsr(tls));
     }

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.rest;
 
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.rest.routing.Problem;
+import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.net.http.HttpClient.Version;
 import tools.jackson.databind.JsonNode;
 
@@ -15,6 +15,6 @@ record TestResponse(
 
     /** Returns the slug (last URN segment) of the problem type. */
     String slug() {
-        return json().path("type").asString("").replace(Problem.PREFIX, "");
+        return json().path("type").asString("").replace(ProblemDetails.PREFIX, "");
     }
 }

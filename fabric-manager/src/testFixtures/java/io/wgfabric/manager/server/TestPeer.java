@@ -12,7 +12,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.core.crypto.Sealer;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
@@ -123,7 +123,7 @@ final class TestPeer {
 
     /** Returns a copy of a netmap with the given version (epoch and revision), signed with the cluster's key. */
     static String signNetmap(FabricServer server, byte[] sealingKey, Netmap template, long epoch, Revision revision) {
-        return ClusterKeyring.open(server.fabric().view(), new Sealer(sealingKey))
+        return ClusterKeyring.open(server.fabric().view(), new SecretCipher(sealingKey))
                 .signer()
                 .sign(new Netmap(
                         template.cluster(), epoch, revision, template.mtu(), template.pools(), template.members()));

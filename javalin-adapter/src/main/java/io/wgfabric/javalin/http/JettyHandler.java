@@ -3,7 +3,7 @@ package io.wgfabric.javalin.http;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.routing.Problem;
+import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -33,13 +33,13 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
     private final RequestHandler handler;
     private final Duration bodyTimeout;
     private final PerSourceQuota bodyBuffers;
-    private final Function<Problem, RestResponse> errorRenderer;
+    private final Function<ProblemDetails, RestResponse> errorRenderer;
 
     JettyHandler(
             String prefix,
             RequestHandler handler,
             ConnectionLimits limits,
-            Function<Problem, RestResponse> errorRenderer) {
+            Function<ProblemDetails, RestResponse> errorRenderer) {
         this.prefix = prefix;
         this.handler = handler;
         this.errorRenderer = errorRenderer;
@@ -126,7 +126,7 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
 
     private void reject(JettyExchange exchange, int status) {
         exchange.out().getHeaders().put(HttpHeader.CONNECTION, "close");
-        exchange.send(errorRenderer.apply(Problem.ofHttp(status)));
+        exchange.send(errorRenderer.apply(ProblemDetails.ofHttp(status)));
     }
 
     /** A Jetty request together with its response and completion callback. */

@@ -1,7 +1,7 @@
 package io.wgfabric.javalin.http;
 
 import io.wgfabric.manager.rest.RestService;
-import io.wgfabric.manager.rest.routing.Problem;
+import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.io.IOException;
 import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.server.Request;
@@ -22,7 +22,7 @@ final class ProblemErrorHandler extends ErrorHandler {
         Object cause = request.getAttribute(ERROR_EXCEPTION);
         // An aborted request is a client error, whichever exception it caused.
         boolean aborted = cause instanceof IOException || cause instanceof TimeoutException;
-        Problem problem = Problem.ofHttp(aborted && response.getStatus() >= 500 ? 400 : response.getStatus());
+        ProblemDetails problem = ProblemDetails.ofHttp(aborted && response.getStatus() >= 500 ? 400 : response.getStatus());
         new JettyHandler.JettyExchange(request, response, callback).send(service.reject(problem));
         return true;
     }

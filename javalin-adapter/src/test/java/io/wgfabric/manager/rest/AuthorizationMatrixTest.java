@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.rest.CallerFixture.CallResult;
+import io.wgfabric.manager.rest.ApiCallerFixture.CallResult;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -28,14 +28,14 @@ class AuthorizationMatrixTest {
             Arrays.stream(cells(TABLE.get(0)).split(" +")).skip(1).toList();
 
     @SuppressWarnings("NullAway.Init")
-    private static CallerFixture callers;
+    private static ApiCallerFixture callers;
 
     @SuppressWarnings("NullAway.Init")
     private static OpenApiValidator openApi;
 
     @BeforeAll
     static void start() throws Exception {
-        callers = new CallerFixture();
+        callers = new ApiCallerFixture();
         openApi = OpenApiValidator.of(callers.admin());
     }
 
@@ -119,7 +119,7 @@ class AuthorizationMatrixTest {
                         result.response().slug(),
                         label);
             }
-            if (!result.response().equals(CallerFixture.STREAM_OPENED)) {
+            if (!result.response().equals(ApiCallerFixture.STREAM_OPENED)) {
                 assertEquals(List.of(), openApi.validate(route, result.response()), label);
             }
             anySucceeded |= result.status() < 300 && responses.has(String.valueOf(result.status()));

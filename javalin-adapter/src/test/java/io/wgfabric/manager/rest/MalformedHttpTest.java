@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.http.RestRequest;
-import io.wgfabric.manager.rest.routing.Problem;
+import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -60,8 +60,8 @@ class MalformedHttpTest {
         assertTrue(parts[0].contains("application/problem+json"), response);
         String body = parts[1].substring(parts[1].indexOf('{'), parts[1].lastIndexOf('}') + 1);
         assertEquals(
-                Problem.PREFIX + slug, Json.mapper().readTree(body).path("type").asString(""));
-        assertTrue(Problem.slugs().contains(slug));
+                ProblemDetails.PREFIX + slug, Json.mapper().readTree(body).path("type").asString(""));
+        assertTrue(ProblemDetails.slugs().contains(slug));
     }
 
     @ParameterizedTest(name = "{0}")

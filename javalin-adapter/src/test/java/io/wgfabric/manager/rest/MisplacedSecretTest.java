@@ -34,7 +34,7 @@ class MisplacedSecretTest {
         assertEquals(Set.of("misplaced"), canaries.scan("x" + secret));
         try (TestManager manager = TestManager.start();
                 CapturedLog log = CapturedLog.start()) {
-            CallerFixture.registerManagerKey(manager);
+            ApiCallerFixture.registerManagerKey(manager);
             TreeSet<String> echoed = new TreeSet<>();
             int positions = 0;
             OpenApiValidator openApi = OpenApiValidator.of(manager);
@@ -95,7 +95,7 @@ class MisplacedSecretTest {
     }
 
     private static String path(TestManager manager, String route) {
-        return SampleRequests.path(route, CallerFixture.newNode(manager).text(), manager);
+        return SampleRequests.path(route, ApiCallerFixture.newNode(manager).text(), manager);
     }
 
     private static TestResponse send(TestRestClient admin, String route, String path, @Nullable String body)

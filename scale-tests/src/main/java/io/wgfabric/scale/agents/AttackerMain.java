@@ -3,8 +3,8 @@ package io.wgfabric.scale.agents;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.node.NodeEndpoints;
-import io.wgfabric.manager.server.ManagerClients;
-import io.wgfabric.manager.server.NativeCrypto;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.server.NativeCryptoInstaller;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -34,7 +34,7 @@ public final class AttackerMain {
 
     @SuppressWarnings("SystemOut") // the parent process reads standard output
     public static void main(String[] arguments) throws IOException {
-        NativeCrypto.install();
+        NativeCryptoInstaller.install();
         List<String> managers = List.of(arguments).subList(4, arguments.length);
         AttackerMain attackers = new AttackerMain();
         ScheduledExecutorService executor = Executors.newScheduledThreadPool(3);
@@ -48,7 +48,7 @@ public final class AttackerMain {
             executor.execute(() -> attackers.attackAsPeer(peer, managers));
         }
         if (!arguments[3].equals(NO_FILE)) {
-            ControlClient operator = ManagerClients.forOperator(Path.of(arguments[3]));
+            ControlClient operator = ManagerApiClientFactory.forOperator(Path.of(arguments[3]));
             executor.execute(() -> attackers.attackAsOperator(operator));
         }
         try (AnonymousConnectionFlood flood = new AnonymousConnectionFlood(

@@ -2,7 +2,7 @@ package io.wgfabric.scale.agents;
 
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.netmap.SignedDelta;
+import io.wgfabric.core.netmap.SignedNetmapDelta;
 import io.wgfabric.core.netmap.SignedNetmap;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -48,7 +48,7 @@ public record NetmapVersion(long epoch, long revision, String signer) {
 
     /** Returns the version after applying a netmap delta, given as a raw line of the update stream. */
     NetmapVersion afterDelta(String delta) {
-        String payload = SignedDelta.parse(delta).payload();
+        String payload = SignedNetmapDelta.parse(delta).payload();
         return new NetmapVersion(parseLongField(payload, EPOCH_FIELD), parseLongField(payload, REVISION_FIELD), signer);
     }
 

@@ -6,7 +6,7 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.NetmapGapException;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.Heartbeat;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -113,7 +113,7 @@ final class SimulatedAgent {
     void start(Runnable onFirstMessage) {
         firstMessageCallback = onFirstMessage;
         connect();
-        long period = PresenceTracker.HEARTBEAT_INTERVAL.toMillis();
+        long period = NodePresenceTracker.HEARTBEAT_INTERVAL.toMillis();
         long offset = ThreadLocalRandom.current().nextLong(period);
         tasks.add(scheduler.scheduleWithFixedDelay(this::sendHeartbeat, offset, period, TimeUnit.MILLISECONDS));
         tasks.add(scheduler.scheduleWithFixedDelay(

@@ -7,8 +7,8 @@ import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.IOException;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -92,7 +92,7 @@ public final class AgentCpuBenchmark {
         if (!Boolean.getBoolean("bench.alone")) {
             System.exit(runInNetworkNamespace());
         }
-        Shell.runChecked("ip", "link", "set", "lo", "up");
+        ExternalCommands.runChecked("ip", "link", "set", "lo", "up");
         try (BenchmarkRun run = BenchmarkRun.begin("following")) {
             List<String> jvmOptions =
                     List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError");
@@ -107,8 +107,8 @@ public final class AgentCpuBenchmark {
 
     /** Reruns this program in a temporary network namespace and returns its exit status. */
     private static int runInNetworkNamespace() throws IOException, InterruptedException {
-        if (!Shell.isInstalled("unshare") || !Shell.isInstalled(WIREGUARD)) {
-            throw new LabException("this benchmark requires 'unshare' and '" + WIREGUARD + "'");
+        if (!ExternalCommands.isInstalled("unshare") || !ExternalCommands.isInstalled(WIREGUARD)) {
+            throw new TestClusterException("this benchmark requires 'unshare' and '" + WIREGUARD + "'");
         }
         List<String> options = new ArrayList<>(List.of("-Dbench.alone=true"));
         System.getProperties().stringPropertyNames().stream()
@@ -122,7 +122,7 @@ public final class AgentCpuBenchmark {
 
     private void measure(BenchmarkRun run) throws Exception {
         Path data = run.workDirectory().resolve("peer");
-        Process agent = Shell.start(
+        Process agent = ExternalCommands.start(
                 Map.of(),
                 run.workDirectory().resolve("peer.log"),
                 List.of(
@@ -165,7 +165,7 @@ public final class AgentCpuBenchmark {
             run.writeResults(new BenchmarkResult(run.describeMachine(), samples));
         } finally {
             agent.destroyForcibly();
-            var unused = Shell.run("ip", "link", "del", "dev", INTERFACE);
+            var unused = ExternalCommands.run("ip", "link", "del", "dev", INTERFACE);
         }
     }
 
@@ -187,7 +187,7 @@ public final class AgentCpuBenchmark {
         while (!Files.isExecutable(directory.resolve("fabric"))) {
             directory = directory.getParent();
             if (directory == null) {
-                throw new LabException("cannot find the 'fabric' launcher in the working directory or its parents");
+                throw new TestClusterException("cannot find the 'fabric' launcher in the working directory or its parents");
             }
         }
         return directory.resolve("fabric").toString();
@@ -276,7 +276,7 @@ public final class AgentCpuBenchmark {
                         .orElse(false))
                 .filter(AgentCpuBenchmark::isInCurrentNetworkNamespace)
                 .findFirst()
-                .orElseThrow(() -> new LabException("no wireguard-go process found for " + INTERFACE));
+                .orElseThrow(() -> new TestClusterException("no wireguard-go process found for " + INTERFACE));
     }
 
     /** Returns whether a process is in this network namespace. A concurrent run has an interface with the same name. */

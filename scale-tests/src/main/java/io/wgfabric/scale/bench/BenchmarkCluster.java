@@ -12,7 +12,7 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.DebianPackages;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -118,7 +118,7 @@ final class BenchmarkCluster implements AutoCloseable {
     }
 
     static String etcdVersion() {
-        return Shell.run(ETCD, "--version").out().lines().findFirst().orElse(ETCD);
+        return ExternalCommands.run(ETCD, "--version").out().lines().findFirst().orElse(ETCD);
     }
 
     /**

@@ -2,7 +2,7 @@ package io.wgfabric.scale.bench;
 
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.scale.report.MarkdownTable;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ public final class BenchmarkResultDiff {
     private static Path pathProperty(String property) {
         String file = System.getProperty(property);
         if (file == null) {
-            throw new LabException("two result files are required: -Dbench.before=FILE -Dbench.after=FILE");
+            throw new TestClusterException("two result files are required: -Dbench.before=FILE -Dbench.after=FILE");
         }
         return Path.of(file);
     }
@@ -51,7 +51,7 @@ public final class BenchmarkResultDiff {
             }
         });
         if (table.rows().size() == 1) {
-            throw new LabException(
+            throw new TestClusterException(
                     "the result files have no metric in common; check that they are from the same benchmark");
         }
         return table;

@@ -8,7 +8,7 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -64,7 +64,7 @@ public final class BuildComparisonBenchmark {
             launchers.put(BASELINE, baselineLauncher);
         }
         for (String launcher : launchers.values()) {
-            Shell.Result result = Shell.run(BUILD_TIMEOUT, Map.of(), List.of(launcher, "--version"));
+            ExternalCommands.Result result = ExternalCommands.run(BUILD_TIMEOUT, Map.of(), List.of(launcher, "--version"));
             if (!result.ok()) {
                 throw new IllegalArgumentException("cannot run " + launcher + ": " + result.reason());
             }
@@ -165,7 +165,7 @@ public final class BuildComparisonBenchmark {
 
     private static double commandCpuMillis(FabricNode node, Object... command) {
         List<String> timedCommand =
-                Shell.args("env", "FABRIC_BUILD=never", "bash", "-c", TIMING_SCRIPT, "bash", Shell.args(command));
+                ExternalCommands.args("env", "FABRIC_BUILD=never", "bash", "-c", TIMING_SCRIPT, "bash", ExternalCommands.args(command));
         String seconds =
                 node.runChecked(timedCommand.toArray(String[]::new)).out().strip();
         return Stream.of(seconds.split(" ", -1))

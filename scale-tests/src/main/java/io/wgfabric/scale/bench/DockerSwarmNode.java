@@ -1,8 +1,8 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ final class DockerSwarmNode implements AutoCloseable {
     }
 
     static boolean isAvailable() {
-        return Shell.isInstalled("dockerd") && Shell.isInstalled("containerd") && Shell.isInstalled("docker");
+        return ExternalCommands.isInstalled("dockerd") && ExternalCommands.isInstalled("containerd") && ExternalCommands.isInstalled("docker");
     }
 
     /**
@@ -61,16 +61,16 @@ final class DockerSwarmNode implements AutoCloseable {
         return engine;
     }
 
-    private Shell.Result run(String... arguments) {
+    private ExternalCommands.Result run(String... arguments) {
         List<String> command = new ArrayList<>(List.of("docker", "--host=unix://" + socket));
         command.addAll(List.of(arguments));
-        return Shell.run(command.toArray(String[]::new));
+        return ExternalCommands.run(command.toArray(String[]::new));
     }
 
     private String runChecked(String... arguments) {
-        Shell.Result result = run(arguments);
+        ExternalCommands.Result result = run(arguments);
         if (!result.ok()) {
-            throw new LabException("docker " + arguments[0] + " " + arguments[1] + " failed: " + result.reason());
+            throw new TestClusterException("docker " + arguments[0] + " " + arguments[1] + " failed: " + result.reason());
         }
         return result.out().strip();
     }

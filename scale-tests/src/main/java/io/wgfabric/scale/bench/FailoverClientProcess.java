@@ -1,7 +1,7 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.simulation.cluster.JvmCommands;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -28,7 +28,7 @@ final class FailoverClientProcess implements AutoCloseable {
     }
 
     static FailoverClientProcess start(Path log, List<String> arguments) throws IOException {
-        return new FailoverClientProcess(Shell.startPiped(
+        return new FailoverClientProcess(ExternalCommands.startPiped(
                 Map.of(),
                 log,
                 JvmCommands.forMainClass(List.of("-Xms128m", "-Xmx256m"), FailoverClientMain.class, arguments)));

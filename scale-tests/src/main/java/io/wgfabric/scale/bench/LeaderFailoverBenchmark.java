@@ -4,7 +4,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -75,7 +75,7 @@ public final class LeaderFailoverBenchmark {
                             run.workDirectory().resolve("joins.log"),
                             List.of("join", fabric.createToken(Role.PEER, 0).text()));
                     FailoverClientProcess putClient = FailoverClientProcess.start(
-                            run.workDirectory().resolve("puts.log"), Shell.args("put", etcd.clientAddresses()))) {
+                            run.workDirectory().resolve("puts.log"), ExternalCommands.args("put", etcd.clientAddresses()))) {
                 Map<String, SystemUnderTest> targets = new LinkedHashMap<>();
                 targets.put(
                         "fabric",

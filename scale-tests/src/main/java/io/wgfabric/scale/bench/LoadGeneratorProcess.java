@@ -1,7 +1,7 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.simulation.cluster.JvmCommands;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -30,7 +30,7 @@ final class LoadGeneratorProcess implements AutoCloseable {
      * @param arguments see {@link LoadGeneratorMain#main}
      */
     static LoadGeneratorProcess start(Path log, List<String> arguments) throws IOException {
-        return new LoadGeneratorProcess(Shell.startPiped(
+        return new LoadGeneratorProcess(ExternalCommands.startPiped(
                 Map.of(),
                 log,
                 JvmCommands.forMainClass(List.of("-Xms256m", "-Xmx256m"), LoadGeneratorMain.class, arguments)));

@@ -19,7 +19,7 @@ import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.scale.agents.JoinedNode;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.JvmCommands;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -254,7 +254,7 @@ public final class ManagerFootprintBenchmark {
         List<String> command = JvmCommands.forMainClass(
                 jvmOptions, ManagerFootprintBenchmark.class, List.of(directory.toString(), Integer.toString(members)));
         long startNanos = System.nanoTime();
-        Process child = Shell.startPiped(Map.of(), run.workDirectory().resolve("start.log"), command);
+        Process child = ExternalCommands.startPiped(Map.of(), run.workDirectory().resolve("start.log"), command);
         try (BufferedReader reader =
                 new BufferedReader(new InputStreamReader(child.getInputStream(), StandardCharsets.UTF_8))) {
             String line = reader.readLine();

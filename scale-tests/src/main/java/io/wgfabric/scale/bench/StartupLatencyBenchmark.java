@@ -9,7 +9,7 @@ import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.DebianPackages;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import io.wgfabric.simulation.netns.NamespaceNetwork;
 import java.io.IOException;
@@ -63,7 +63,7 @@ public final class StartupLatencyBenchmark {
                         .start()
                         .waitFor()
                 != 0) {
-            throw new LabException("cannot run the 'fabric' launcher");
+            throw new TestClusterException("cannot run the 'fabric' launcher");
         }
         int rounds = BenchmarkRun.intOption("rounds", 10);
         try (BenchmarkRun run = BenchmarkRun.begin("starts");

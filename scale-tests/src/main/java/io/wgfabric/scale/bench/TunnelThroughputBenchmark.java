@@ -6,8 +6,8 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import io.wgfabric.simulation.netns.NamespaceNetwork;
 import java.io.IOException;
@@ -101,9 +101,9 @@ public final class TunnelThroughputBenchmark {
     /** Measures the throughput of one TCP connection to an iperf3 server. */
     static double measureBitsPerSecond(NamespaceHost from, Address to, int seconds) {
         List<String> command = List.of("iperf3", "-J", "-c", to.toString(), "-t", Integer.toString(seconds));
-        Shell.Result result = from.run(TIMEOUT, Map.of(), command);
+        ExternalCommands.Result result = from.run(TIMEOUT, Map.of(), command);
         if (!result.ok()) {
-            throw new LabException("iperf3 failed: " + result.reason() + result.out());
+            throw new TestClusterException("iperf3 failed: " + result.reason() + result.out());
         }
         return Json.mapper()
                 .readTree(result.out())

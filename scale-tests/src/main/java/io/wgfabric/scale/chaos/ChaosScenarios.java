@@ -51,9 +51,9 @@ final class ChaosScenarios {
     static void randomFaults(int managers, Duration duration, long seed) throws InterruptedException {
         // Keep one host more than is ever in use, so that a replacement does not have to wait.
         int machines = 6;
-        try (ChaosCampaign campaign = new ChaosCampaign(
+        try (ChaosTestHarness campaign = new ChaosTestHarness(
                 "chaos-" + managers, machines, seed, duration, thinkTime(duration), SUMMARY_DIRECTORY)) {
-            Nemesis nemesis = new Nemesis(campaign.cluster, campaign.recorder, duration, seed);
+            RandomFaultScheduler nemesis = new RandomFaultScheduler(campaign.cluster, campaign.recorder, duration, seed);
             List<FabricNode> hosts = campaign.cluster.spareHosts();
             hosts.forEach(host -> ClockSkewInjector.install(host.host()));
             campaign.start(managers, hosts, 2, nemesis::describeActiveFaults);
@@ -92,7 +92,7 @@ final class ChaosScenarios {
     static void killAll(int managers, int rounds, long seed) throws InterruptedException {
         Random random = new Random(seed);
         Duration plannedDuration = Duration.ofSeconds(6L * rounds);
-        try (ChaosCampaign campaign = new ChaosCampaign(
+        try (ChaosTestHarness campaign = new ChaosTestHarness(
                 "kill-all-" + managers, managers, seed, plannedDuration, Duration.ofMillis(5), SUMMARY_DIRECTORY)) {
             List<FabricNode> hosts = campaign.cluster.spareHosts();
             List<Double> roundSeconds = new CopyOnWriteArrayList<>();
@@ -130,13 +130,13 @@ final class ChaosScenarios {
 
     /** Injects a full disk and a failing disk, on the leader and on a follower. */
     static void diskFaults(long seed) throws InterruptedException {
-        try (ChaosCampaign campaign = new ChaosCampaign(
+        try (ChaosTestHarness campaign = new ChaosTestHarness(
                 "disks", SMALL_CLUSTER_SIZE, seed, Duration.ofMinutes(2), Duration.ofMillis(10), SUMMARY_DIRECTORY)) {
             List<FabricNode> hosts = campaign.cluster.spareHosts();
             List<String> injected = new CopyOnWriteArrayList<>();
             hosts.forEach(host -> DiskFaultInjector.createDisk(host.host()));
             campaign.start(SMALL_CLUSTER_SIZE, hosts, 2, () -> String.join(", ", injected));
-            DiskFaultNemesis nemesis = new DiskFaultNemesis(campaign);
+            DiskFaultScenarios nemesis = new DiskFaultScenarios(campaign);
             for (boolean onLeader : new boolean[] {true, false}) {
                 injected.add(nemesis.injectDiskFull(onLeader));
                 injected.add(nemesis.injectDiskFailure(onLeader));
@@ -153,7 +153,7 @@ final class ChaosScenarios {
      * do not stall.
      */
     static void blackhole(long seed) throws InterruptedException {
-        try (ChaosCampaign campaign = new ChaosCampaign(
+        try (ChaosTestHarness campaign = new ChaosTestHarness(
                 "blackhole",
                 SMALL_CLUSTER_SIZE,
                 seed,
@@ -188,7 +188,7 @@ final class ChaosScenarios {
 
     /** Isolates a follower and then the leader without closing any connection, and checks that writes do not stall. */
     static void isolateMembers(long seed) throws InterruptedException {
-        try (ChaosCampaign campaign = new ChaosCampaign(
+        try (ChaosTestHarness campaign = new ChaosTestHarness(
                 "pulls", SMALL_CLUSTER_SIZE, seed, Duration.ofMinutes(1), Duration.ofMillis(10), SUMMARY_DIRECTORY)) {
             List<FabricNode> hosts = campaign.cluster.spareHosts();
             campaign.start(SMALL_CLUSTER_SIZE, hosts, 2, () -> "");
@@ -210,7 +210,7 @@ final class ChaosScenarios {
         }
     }
 
-    private static double checkOutage(ChaosCampaign campaign, String condition) {
+    private static double checkOutage(ChaosTestHarness campaign, String condition) {
         campaign.outages.finish();
         double outageSeconds = campaign.outages.longestSeconds();
         if (outageSeconds > MAX_OUTAGE_SECONDS) {

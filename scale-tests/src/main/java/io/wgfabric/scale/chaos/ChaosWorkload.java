@@ -15,7 +15,7 @@ import io.wgfabric.simulation.history.JoinTokenModel;
 import io.wgfabric.simulation.history.NodeLifecycleModel;
 import io.wgfabric.simulation.history.Operation;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -120,7 +120,7 @@ final class ChaosWorkload {
                 () -> {
                     try {
                         task.run();
-                    } catch (LabException e) {
+                    } catch (TestClusterException e) {
                         if (!stopped) {
                             recorder.recordViolation("test harness error: " + e.getMessage());
                         }

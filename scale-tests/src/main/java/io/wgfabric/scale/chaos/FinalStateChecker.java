@@ -6,7 +6,7 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.RestClient;
 import io.wgfabric.simulation.history.AddressLeaseModel;
 import io.wgfabric.simulation.history.Operation;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -132,7 +132,7 @@ final class FinalStateChecker {
                 }
             }
         }
-        throw new LabException("no manager returned a quorum-confirmed list of " + resource);
+        throw new TestClusterException("no manager returned a quorum-confirmed list of " + resource);
     }
 
     private boolean readAllPages(FabricNode host, String resource, Map<String, JsonNode> rows) {
@@ -154,8 +154,8 @@ final class FinalStateChecker {
     }
 
     /** Checks all recorded operation histories for linearizability and returns the totals by object type. */
-    Map<String, KeyedHistories.CheckSummary> checkHistories() {
-        Map<String, KeyedHistories.CheckSummary> summaries = new TreeMap<>();
+    Map<String, PerObjectOperationHistories.CheckSummary> checkHistories() {
+        Map<String, PerObjectOperationHistories.CheckSummary> summaries = new TreeMap<>();
         summaries.put("tokens", recorder.tokenHistories.check(recorder::recordViolation));
         summaries.put("nodes", recorder.nodeHistories.check(recorder::recordViolation));
         summaries.put("addresses", recorder.addressHistories.check(recorder::recordViolation));

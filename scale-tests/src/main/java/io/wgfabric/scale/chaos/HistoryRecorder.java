@@ -47,14 +47,14 @@ final class HistoryRecorder {
      */
     record ExpectedAuditEntry(String request, @Nullable String outcome) {}
 
-    final KeyedHistories<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response> tokenHistories =
-            new KeyedHistories<>("token", new JoinTokenModel());
-    final KeyedHistories<NodeLifecycleModel.State, NodeLifecycleModel.Request, NodeLifecycleModel.Response>
-            nodeHistories = new KeyedHistories<>("node", new NodeLifecycleModel());
-    final KeyedHistories<AddressLeaseModel.Lease, AddressLeaseModel.Request, AddressLeaseModel.Response>
-            addressHistories = new KeyedHistories<>("address", new AddressLeaseModel());
-    final KeyedHistories<String, String, String> responseHistories =
-            new KeyedHistories<>("request", new IdempotencyModel());
+    final PerObjectOperationHistories<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response> tokenHistories =
+            new PerObjectOperationHistories<>("token", new JoinTokenModel());
+    final PerObjectOperationHistories<NodeLifecycleModel.State, NodeLifecycleModel.Request, NodeLifecycleModel.Response>
+            nodeHistories = new PerObjectOperationHistories<>("node", new NodeLifecycleModel());
+    final PerObjectOperationHistories<AddressLeaseModel.Lease, AddressLeaseModel.Request, AddressLeaseModel.Response>
+            addressHistories = new PerObjectOperationHistories<>("address", new AddressLeaseModel());
+    final PerObjectOperationHistories<String, String, String> responseHistories =
+            new PerObjectOperationHistories<>("request", new IdempotencyModel());
 
     final Map<String, CreatedToken> tokens = new ConcurrentHashMap<>();
     final Map<String, AdmittedNode> nodes = new ConcurrentHashMap<>();

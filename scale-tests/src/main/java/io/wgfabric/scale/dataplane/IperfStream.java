@@ -2,7 +2,7 @@ package io.wgfabric.scale.dataplane;
 
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -76,7 +76,7 @@ final class IperfStream implements AutoCloseable {
         try {
             return Files.exists(log) ? Files.readAllLines(log) : List.of();
         } catch (IOException e) {
-            throw new LabException("cannot read " + log + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot read " + log + ": " + e.getMessage(), e);
         }
     }
 

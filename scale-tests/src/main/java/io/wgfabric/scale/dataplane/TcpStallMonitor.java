@@ -3,7 +3,7 @@ package io.wgfabric.scale.dataplane;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -38,7 +38,7 @@ final class TcpStallMonitor implements AutoCloseable {
         try {
             return new TcpStallMonitor(fabric, from, to);
         } catch (IOException e) {
-            throw new LabException("cannot start the TCP probe: " + e.getMessage(), e);
+            throw new TestClusterException("cannot start the TCP probe: " + e.getMessage(), e);
         }
     }
 
@@ -62,7 +62,7 @@ final class TcpStallMonitor implements AutoCloseable {
         try {
             return queryMaxStall();
         } catch (IOException e) {
-            throw new LabException("cannot query the TCP probe: " + e.getMessage(), e);
+            throw new TestClusterException("cannot query the TCP probe: " + e.getMessage(), e);
         }
     }
 

@@ -7,7 +7,7 @@ import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -125,7 +125,7 @@ final class UdpTrafficDriver implements AutoCloseable {
             return driver;
         } catch (IOException e) {
             driver.close();
-            throw new LabException("cannot start the UDP probes: " + e.getMessage(), e);
+            throw new TestClusterException("cannot start the UDP probes: " + e.getMessage(), e);
         }
     }
 
@@ -166,7 +166,7 @@ final class UdpTrafficDriver implements AutoCloseable {
             sendCommand(command);
             return toFlows(readStats());
         } catch (IOException e) {
-            throw new LabException("cannot query the UDP probes: " + e.getMessage(), e);
+            throw new TestClusterException("cannot query the UDP probes: " + e.getMessage(), e);
         }
     }
 
@@ -187,7 +187,7 @@ final class UdpTrafficDriver implements AutoCloseable {
                 return elapsed;
             }
             if (elapsed.compareTo(timeout) > 0) {
-                throw new LabException("no datagram arrived within " + timeout.toSeconds() + " s on flows " + stalled);
+                throw new TestClusterException("no datagram arrived within " + timeout.toSeconds() + " s on flows " + stalled);
             }
             LockSupport.parkNanos(POLL_NANOS);
         }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.manager.server.NativeCrypto;
+import io.wgfabric.manager.server.NativeCryptoInstaller;
 import io.wgfabric.scale.report.LatencySeries;
 import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.scale.report.NodeEvent;
@@ -50,7 +50,7 @@ final class AgentLoadTest {
     /** Installs native cryptography, as managers do, so that this process leaves more CPU time to them. */
     @BeforeAll
     static void useNativeCrypto() {
-        NativeCrypto.install();
+        NativeCryptoInstaller.install();
     }
 
     @AfterEach

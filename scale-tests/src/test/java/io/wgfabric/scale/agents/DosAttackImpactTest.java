@@ -7,7 +7,7 @@ import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.server.NativeCrypto;
+import io.wgfabric.manager.server.NativeCryptoInstaller;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.machine.Await;
@@ -47,7 +47,7 @@ final class DosAttackImpactTest {
 
     @BeforeAll
     static void useNativeCrypto() {
-        NativeCrypto.install();
+        NativeCryptoInstaller.install();
     }
 
     @Test

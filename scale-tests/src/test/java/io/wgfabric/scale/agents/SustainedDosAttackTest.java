@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.server.NativeCrypto;
+import io.wgfabric.manager.server.NativeCryptoInstaller;
 import io.wgfabric.scale.report.LatencySeries;
 import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.simulation.cluster.FabricCluster;
@@ -57,7 +57,7 @@ final class SustainedDosAttackTest {
 
     @BeforeAll
     static void useNativeCrypto() {
-        NativeCrypto.install();
+        NativeCryptoInstaller.install();
     }
 
     @AfterEach

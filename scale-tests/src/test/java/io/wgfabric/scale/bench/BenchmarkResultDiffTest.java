@@ -3,7 +3,7 @@ package io.wgfabric.scale.bench;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,6 +43,6 @@ class BenchmarkResultDiffTest {
     void rejectsResultsOfDifferentBenchmarks() throws IOException {
         Path startupResults = writeFile("one", "{\"starts\": [1]}");
         Path joinResults = writeFile("other", "{\"joins\": [1]}");
-        assertThrows(LabException.class, () -> BenchmarkResultDiff.table(startupResults, joinResults));
+        assertThrows(TestClusterException.class, () -> BenchmarkResultDiff.table(startupResults, joinResults));
     }
 }

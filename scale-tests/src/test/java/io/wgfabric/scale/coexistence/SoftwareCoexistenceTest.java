@@ -15,7 +15,7 @@ import io.wgfabric.simulation.cluster.RestClient;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.PingStream;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.time.Duration;
 import java.util.List;
@@ -83,7 +83,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
     @ParameterizedTest
     @MethodSource("selectedSoftware")
     void causesNoSilentOutageOrCleartextLeak(CoexistingSoftware software) {
-        software.programs().forEach(program -> assertTrue(Shell.isInstalled(program), program + " is not installed"));
+        software.programs().forEach(program -> assertTrue(ExternalCommands.isInstalled(program), program + " is not installed"));
         int index = cluster.peers().size();
         NamespaceHost host = addHost("b" + index);
         software.configFiles()
@@ -151,7 +151,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
     void rejectsSharedSocketDirectoryBeforeUsingToken() {
         FabricNode second = cluster.createNode(Role.PEER, addHost("second"));
         second.host()
-                .setWrapper(Shell.args(
+                .setWrapper(ExternalCommands.args(
                         "sh",
                         "-c",
                         "mount --bind $0 /run/wireguard && exec \"$@\"",

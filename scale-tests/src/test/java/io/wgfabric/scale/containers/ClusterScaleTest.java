@@ -14,7 +14,7 @@ import io.wgfabric.simulation.cluster.JoinTimings;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.MeshReachability;
 import io.wgfabric.simulation.lab.LabScenarios;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.PingStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,15 +40,15 @@ import tools.jackson.databind.JsonNode;
  *   <li>{@code -Dfabric.managers=3}, {@code -Dfabric.peers=100}: cluster size; default 3 managers and 10 peers
  *   <li>{@code -Dfabric.late=10}: number of additional peers that join while the leader is down
  *   <li>{@code -Dfabric.rest=60}: length of the idle measurement in seconds
- *   <li>{@code -Dfabric.privilege}, {@code -Dfabric.engine}: see {@link AcceptanceTest}
+ *   <li>{@code -Dfabric.privilege}, {@code -Dfabric.engine}: see {@link ContainerClusterAcceptanceTest}
  * </ul>
  */
 @Tag("scale")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class ClusterScaleTest {
-    private static final int MANAGERS = AcceptanceTest.MANAGERS;
-    private static final int PEERS = AcceptanceTest.PEERS;
+    private static final int MANAGERS = ContainerClusterAcceptanceTest.MANAGERS;
+    private static final int PEERS = ContainerClusterAcceptanceTest.PEERS;
     private static final int LATE_PEERS = Integer.getInteger("fabric.late", 10);
     private static final Duration IDLE_DURATION = Duration.ofSeconds(Integer.getInteger("fabric.rest", 60));
     private static final Path OUTPUT_DIRECTORY = Path.of("target", "scale");
@@ -61,7 +61,7 @@ final class ClusterScaleTest {
 
     private final Instant startTime = Instant.now().minus(report.elapsed());
 
-    private final FabricCluster cluster = AcceptanceTest.clusterBuilder(0).start();
+    private final FabricCluster cluster = ContainerClusterAcceptanceTest.clusterBuilder(0).start();
 
     @BeforeAll
     void recordBootstrap() {
@@ -237,7 +237,7 @@ final class ClusterScaleTest {
         JsonNode revoked = cluster.runCliJson("token", "revoke", token.id());
         report.recordEvent(NodeEvent.EventType.REVOKED, "join token");
         assertEquals("revoked", revoked.path("state").asString(""));
-        LabException rejection = assertThrows(LabException.class, () -> cluster.addPeer(token));
+        TestClusterException rejection = assertThrows(TestClusterException.class, () -> cluster.addPeer(token));
         assertTrue(rejection.message().contains("was revoked"), rejection.message());
         assertEquals(nodeIds, cluster.runCliJson("node", "list").findValuesAsString("id"));
         assertFullMesh("at the end", cluster.runningNodes().size());

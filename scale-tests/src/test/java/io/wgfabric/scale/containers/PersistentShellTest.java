@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class PersistentShellTest {
 
-    private final FabricCluster cluster = AcceptanceTest.clusterBuilder(0).startEmpty();
+    private final FabricCluster cluster = ContainerClusterAcceptanceTest.clusterBuilder(0).startEmpty();
     private final FabricNode node = cluster.addManager();
 
     @AfterAll
@@ -30,14 +30,14 @@ final class PersistentShellTest {
     void passesArgumentsVerbatim() {
         String specialCharacters = "it's $HOME `id` \"ü€\" \\ ;\n second line";
         assertEquals(
-                new Shell.Result(0, specialCharacters, ""),
+                new ExternalCommands.Result(0, specialCharacters, ""),
                 node.run("sh", "-c", "printf %s \"$0\"", specialCharacters));
     }
 
     @Test
     void isolatesExitStatusAndStreams() {
-        assertEquals(new Shell.Result(3, "out", "err\n"), node.run("sh", "-c", "printf out; echo err >&2; exit 3"));
-        assertEquals(new Shell.Result(0, "", ""), node.run("cat"), "standard input must be empty");
+        assertEquals(new ExternalCommands.Result(3, "out", "err\n"), node.run("sh", "-c", "printf out; echo err >&2; exit 3"));
+        assertEquals(new ExternalCommands.Result(0, "", ""), node.run("cat"), "standard input must be empty");
         assertEquals(127, node.run("no-such-program").status());
     }
 
@@ -50,9 +50,9 @@ final class PersistentShellTest {
 
     @Test
     void runsCommandsConcurrently() {
-        CompletableFuture<Shell.Result> first = CompletableFuture.supplyAsync(
+        CompletableFuture<ExternalCommands.Result> first = CompletableFuture.supplyAsync(
                 () -> node.run("sh", "-c", "echo >/tmp/one; until [ -e /tmp/other ]; do sleep 0.05; done; echo one"));
-        Shell.Result second =
+        ExternalCommands.Result second =
                 node.run("sh", "-c", "until [ -e /tmp/one ]; do sleep 0.05; done; echo >/tmp/other; echo other");
         assertEquals("other\n", second.out());
         assertEquals("one\n", first.join().out());
@@ -61,11 +61,11 @@ final class PersistentShellTest {
     @Test
     void failsWhileNodeIsPausedOrKilled() {
         node.pause();
-        assertThrows(LabException.class, () -> node.run("sh", "-c", ":"));
+        assertThrows(TestClusterException.class, () -> node.run("sh", "-c", ":"));
         node.unpause();
         assertEquals(0, node.run("sh", "-c", ":").status());
         node.kill();
-        assertThrows(LabException.class, () -> node.run("sh", "-c", ":"));
+        assertThrows(TestClusterException.class, () -> node.run("sh", "-c", ":"));
         node.restart();
         assertEquals(0, node.run("sh", "-c", ":").status());
     }

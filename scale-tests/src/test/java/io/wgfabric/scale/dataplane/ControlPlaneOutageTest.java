@@ -61,7 +61,7 @@ final class ControlPlaneOutageTest {
             restarted.kill();
             restarted.restart();
             rebuilt.kill();
-            WireGuardInterfaces.kill(rebuilt);
+            WireGuardInterfaceInspector.kill(rebuilt);
             long interfaceKilledAt = System.nanoTime();
             rebuilt.restart();
             Duration reconnectTime = traffic.awaitDelivery(direction -> true, HANDSHAKE_TIMEOUT);

@@ -77,7 +77,7 @@ final class NodeEvictionTest {
     /** Evicts a node and returns, for each other node, the seconds until it has dropped the evicted node's keys. */
     private static List<Double> measureEviction(List<FabricNode> holders, Set<String> keys, Runnable evict) {
         holders.forEach(node -> assertTrue(
-                WireGuardInterfaces.peerKeys(node).stream().anyMatch(keys::contains),
+                WireGuardInterfaceInspector.peerKeys(node).stream().anyMatch(keys::contains),
                 node + " has none of the keys to be evicted"));
         Map<FabricNode, Double> evictionSeconds = new HashMap<>();
         long start = System.nanoTime();
@@ -86,7 +86,7 @@ final class NodeEvictionTest {
         while (evictionSeconds.size() < holders.size() && System.nanoTime() - start < Await.DEFAULT_TIMEOUT.toNanos()) {
             for (FabricNode node : holders) {
                 if (!evictionSeconds.containsKey(node)
-                        && WireGuardInterfaces.peerKeys(node).stream().noneMatch(keys::contains)) {
+                        && WireGuardInterfaceInspector.peerKeys(node).stream().noneMatch(keys::contains)) {
                     evictionSeconds.put(node, (System.nanoTime() - start) / 1e9);
                 }
             }
@@ -127,7 +127,7 @@ final class NodeEvictionTest {
                     keys,
                     () -> cluster.restClient()
                             .sendWithRetry("POST", nodePath(node) + "/quarantine", Map.of("reason", "proof"))));
-            Await.until("the quarantined node to delete its interface", () -> !WireGuardInterfaces.exist(node));
+            Await.until("the quarantined node to delete its interface", () -> !WireGuardInterfaceInspector.exist(node));
             cluster.restClient().sendWithRetry("POST", nodePath(node) + "/release", null);
             recoveryTimes.add(cluster.awaitMesh().requireComplete().elapsed());
         }
@@ -153,7 +153,7 @@ final class NodeEvictionTest {
                     () -> cluster.restClient().sendWithRetry("DELETE", nodePath(node) + "?reason=sold", null)));
             Await.until("the agent of the removed node to exit", () -> !node.isRunning());
             List<String> lastLines = node.tailOutput(2);
-            assertFalse(WireGuardInterfaces.exist(node), "removed node still has a WireGuard interface");
+            assertFalse(WireGuardInterfaceInspector.exist(node), "removed node still has a WireGuard interface");
             assertTrue(
                     String.join("\n", lastLines).contains("sold"),
                     () -> "agent did not log the reason for its removal: " + lastLines);
@@ -186,7 +186,7 @@ final class NodeEvictionTest {
                     keys,
                     () -> cluster.runCliJson("token", "revoke", token.id(), "--cascade")));
             joined.forEach(node ->
-                    Await.until("the evicted node to delete its interface", () -> !WireGuardInterfaces.exist(node)));
+                    Await.until("the evicted node to delete its interface", () -> !WireGuardInterfaceInspector.exist(node)));
             joined.forEach(node -> cluster.restClient().sendWithRetry("DELETE", nodePath(node), null));
             joined.forEach(node -> Await.until("the agent of the removed node to exit", () -> !node.isRunning()));
         }

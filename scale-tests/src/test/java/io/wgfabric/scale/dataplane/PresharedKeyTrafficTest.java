@@ -54,7 +54,7 @@ final class PresharedKeyTrafficTest {
         }
         Map<String, String> keys = new TreeMap<>();
         for (FabricNode node : cluster.nodes()) {
-            WireGuardInterfaces.presharedKeys(node)
+            WireGuardInterfaceInspector.presharedKeys(node)
                     .forEach((peer, key) -> keys.put(node.name() + " " + names.getOrDefault(peer, peer), key));
         }
         return keys;
@@ -112,7 +112,7 @@ final class PresharedKeyTrafficTest {
             flows.awaitDelivery(direction -> true, Await.DEFAULT_TIMEOUT);
             managers.forEach(FabricNode::kill);
             restarted.kill();
-            WireGuardInterfaces.kill(restarted);
+            WireGuardInterfaceInspector.kill(restarted);
             restarted.restart();
             Duration reconnectTime = flows.awaitDelivery(direction -> true, Await.DEFAULT_TIMEOUT);
             assertEquals(before, presharedKeys());

@@ -13,7 +13,7 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.PingStats;
 import io.wgfabric.simulation.machine.PingStream;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,9 +50,9 @@ final class RollingUpgradeTest {
      * after an installation.
      */
     private Path unpack(String file, String name) {
-        Shell.runChecked("dpkg-deb", "-x", PACKAGES.resolve(file).toString(), directory.toString());
+        ExternalCommands.runChecked("dpkg-deb", "-x", PACKAGES.resolve(file).toString(), directory.toString());
         Path launcher = directory.resolve("usr/share/" + name + "/fabric");
-        assertTrue(Shell.run(Await.DEFAULT_TIMEOUT, Map.of(), List.of(launcher.toString(), "--version"))
+        assertTrue(ExternalCommands.run(Await.DEFAULT_TIMEOUT, Map.of(), List.of(launcher.toString(), "--version"))
                 .ok());
         return launcher;
     }

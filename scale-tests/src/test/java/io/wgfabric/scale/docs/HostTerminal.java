@@ -1,8 +1,8 @@
 package io.wgfabric.scale.docs;
 
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
@@ -81,7 +81,7 @@ final class HostTerminal {
     }
 
     CommandOutput run(String command) {
-        Shell.Result result = host.run(COMMAND_TIMEOUT, environment(), shellCommand(command));
+        ExternalCommands.Result result = host.run(COMMAND_TIMEOUT, environment(), shellCommand(command));
         return CommandOutput.of(result.out() + result.err(), result.status());
     }
 
@@ -118,7 +118,7 @@ final class HostTerminal {
     /** Sends SIGTERM to the running daemon and waits for it to exit. */
     void interrupt() {
         if (!host.isRunning()) {
-            throw new LabException("no daemon is running on " + name);
+            throw new TestClusterException("no daemon is running on " + name);
         }
         host.process().destroy();
         host.awaitExit();

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.wgfabric.scale.docs.MarkdownTranscript.Entry;
 import io.wgfabric.scale.docs.TranscriptRunner.StepResult;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -98,7 +98,7 @@ final class RunbookTest {
         StepResult result;
         try {
             result = runner.run(entry);
-        } catch (LabException e) {
+        } catch (TestClusterException e) {
             return String.valueOf(e.getMessage());
         }
         String output = String.join("\n", result.lines());

@@ -5,7 +5,7 @@ import io.wgfabric.scale.docs.HostTerminal.CommandOutput;
 import io.wgfabric.scale.docs.MarkdownTranscript.Entry;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import io.wgfabric.simulation.netns.NamespaceNetwork;
 import java.io.IOException;
@@ -63,7 +63,7 @@ final class TranscriptRunner implements AutoCloseable {
             prepare(names);
         } catch (IOException | RuntimeException e) {
             network.close();
-            throw new LabException("failed to create the test hosts: " + e.getMessage(), e);
+            throw new TestClusterException("failed to create the test hosts: " + e.getMessage(), e);
         }
     }
 
@@ -90,7 +90,7 @@ final class TranscriptRunner implements AutoCloseable {
     private HostTerminal terminal(String name) {
         HostTerminal terminal = terminals.get(name);
         if (terminal == null) {
-            throw new LabException("host not found: " + name);
+            throw new TestClusterException("host not found: " + name);
         }
         return terminal;
     }

@@ -5,7 +5,7 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,7 +44,7 @@ final class PolicyPropagationTest extends NamespaceTestBase {
         cluster.awaitMesh().requireComplete();
         cluster.peers().forEach(peer -> {
             var unused = peer.host()
-                    .spawn(Map.of(), monitorLog(peer), Shell.args("stdbuf", "-oL", "nft", "monitor", "rules"));
+                    .spawn(Map.of(), monitorLog(peer), ExternalCommands.args("stdbuf", "-oL", "nft", "monitor", "rules"));
         });
     }
 

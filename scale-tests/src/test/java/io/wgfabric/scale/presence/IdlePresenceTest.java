@@ -3,7 +3,7 @@ package io.wgfabric.scale.presence;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.wgfabric.core.presence.PresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
@@ -75,7 +75,7 @@ final class IdlePresenceTest extends NamespaceTestBase {
             double before = heartbeatCount();
             assertFalse(
                     Await.poll(
-                            PresenceTracker.IDLE_HEARTBEAT_INTERVAL,
+                            NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL,
                             () -> !nodesWithStatus(cluster.managers(), status -> !status.equals("online"))
                                     .isEmpty()),
                     "all nodes must stay online");
@@ -131,7 +131,7 @@ final class IdlePresenceTest extends NamespaceTestBase {
         lostManager.disconnect();
         Set<String> offline = new TreeSet<>();
         assertFalse(
-                Await.poll(PresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> {
+                Await.poll(NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> {
                     offline.addAll(nodesWithStatus(survivors, "offline"::equals));
                     return offline.stream().anyMatch(name -> !name.equals(lostManager.name()));
                 }),

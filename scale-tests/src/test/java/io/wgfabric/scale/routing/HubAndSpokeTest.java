@@ -8,7 +8,7 @@ import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.PingStats;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
@@ -83,7 +83,7 @@ final class HubAndSpokeTest extends NamespaceTestBase {
         FabricNode hub = cluster.manager();
         Address unapprovedHost =
                 network.addBehind(hub.host(), "secret", "10.4.1.2").address();
-        String allowed = String.join(",", Shell.args(spoke.allowedIps(hub), unapprovedHost));
+        String allowed = String.join(",", ExternalCommands.args(spoke.allowedIps(hub), unapprovedHost));
         pingDuring("route to an unapproved subnet", () -> {
             spoke.host()
                     .sh(

@@ -8,7 +8,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
         super(1, "active router", "rounds", "median outage", "max outage", "packets lost on recovery");
         lan.sh("ip link del eth0; ip link add switch up type bridge; ip addr add $1/24 dev switch", PRINTER);
         for (FabricNode router : routers) {
-            Shell.runChecked(
+            ExternalCommands.runChecked(
                     "sh",
                     "-c",
                     "ip -n $0 link add $1 up master switch type veth peer name lan netns $2",

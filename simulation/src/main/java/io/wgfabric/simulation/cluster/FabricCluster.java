@@ -4,16 +4,16 @@ import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.core.wire.BuildVersion;
-import io.wgfabric.manager.server.ManagerClients;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
 import io.wgfabric.simulation.containers.ContainerNetwork;
 import io.wgfabric.simulation.containers.ContainerPrivilege;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.KernelLimits;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.machine.ParallelTasks;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.machine.TestMachine;
 import io.wgfabric.simulation.machine.TestNetwork;
@@ -49,7 +49,7 @@ import tools.jackson.databind.JsonNode;
  * }</pre>
  *
  * <p>{@link #close} removes all resources except the {@link #logDirectory}. This class is thread-safe. Its methods
- * block, and throw {@link LabException} if an operation fails or takes longer than three minutes.
+ * block, and throw {@link TestClusterException} if an operation fails or takes longer than three minutes.
  */
 public final class FabricCluster implements AutoCloseable {
     private static final int MAX_MANAGERS = 7;
@@ -295,14 +295,14 @@ public final class FabricCluster implements AutoCloseable {
         return managers().stream()
                 .filter(FabricNode::isRunning)
                 .findFirst()
-                .orElseThrow(() -> new LabException("no manager is running"));
+                .orElseThrow(() -> new TestClusterException("no manager is running"));
     }
 
     public FabricNode node(String name) {
         return nodes.stream()
                 .filter(node -> node.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new LabException("node '" + name + "' not found"));
+                .orElseThrow(() -> new TestClusterException("node '" + name + "' not found"));
     }
 
     /** Applies a function to all running nodes in parallel and returns the results in node order. */
@@ -397,7 +397,7 @@ public final class FabricCluster implements AutoCloseable {
                 node.startJoinTimer(pingTargets);
             }
             node.awaitReady();
-        } catch (LabException e) {
+        } catch (TestClusterException e) {
             nodes.remove(node);
             throw e;
         }
@@ -433,7 +433,7 @@ public final class FabricCluster implements AutoCloseable {
      * @param options additional options for {@code fabric token create}
      */
     public JoinToken createToken(Role role, int uses, String... options) {
-        List<String> command = Shell.args(
+        List<String> command = ExternalCommands.args(
                 "token",
                 "create",
                 "--role",
@@ -456,7 +456,7 @@ public final class FabricCluster implements AutoCloseable {
             FabricNode target = managers().get(attempt % managers().size());
             try {
                 return (target.isRunning() ? target : manager()).runCliJson(arguments);
-            } catch (LabException e) {
+            } catch (TestClusterException e) {
                 if (Durations.since(start).compareTo(TIMEOUT) > 0
                         || managers().stream().noneMatch(FabricNode::isRunning)) {
                     throw e;
@@ -489,12 +489,12 @@ public final class FabricCluster implements AutoCloseable {
     /** Returns an in-process client with the initial admin's credential, for managers that run as plain processes. */
     public ControlClient adminClient() {
         try {
-            ControlClient client = ManagerClients.forOperator(
+            ControlClient client = ManagerApiClientFactory.forOperator(
                     node("m1").local().dataDirectory().resolve("operator.json"));
             client.setManagers(apiAddresses());
             return client;
         } catch (IOException e) {
-            throw new LabException("cannot read the operator credential file: " + e.getMessage(), e);
+            throw new TestClusterException("cannot read the operator credential file: " + e.getMessage(), e);
         }
     }
 

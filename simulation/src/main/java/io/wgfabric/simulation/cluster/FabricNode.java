@@ -4,11 +4,11 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.manager.storage.ServerSettings;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.ProcessUsage;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.machine.TestMachine;
 import io.wgfabric.simulation.netns.NamespaceHost;
@@ -102,17 +102,17 @@ public final class FabricNode {
     public void launch(@Nullable JoinToken token, String... options) {
         List<String> arguments = new ArrayList<>(List.of(options));
         if (manager && !arguments.contains("--advertise")) {
-            arguments.addAll(Shell.args("--advertise", address()));
+            arguments.addAll(ExternalCommands.args("--advertise", address()));
         }
         if (manager && config.engine == FabricCluster.Engine.PROCESS) {
-            arguments.addAll(Shell.args("--bind", address()));
+            arguments.addAll(ExternalCommands.args("--bind", address()));
         }
         if (manager && !config.hasTunnels()) {
             arguments.add("--no-tunnel");
         }
         Map<String, String> environment = token == null ? Map.of() : Map.of("FABRIC_TOKEN", token.text());
         machine.start(
-                environment, Shell.args(subcommand(), token == null ? "init" : "join", "--name", name, arguments));
+                environment, ExternalCommands.args(subcommand(), token == null ? "init" : "join", "--name", name, arguments));
         startTime = Instant.now();
     }
 
@@ -129,7 +129,7 @@ public final class FabricNode {
      * quorum.
      */
     public void relaunch(String... options) {
-        machine.start(Map.of(), Shell.args(isEmbedded() ? List.of() : List.of(subcommand(), "run"), List.of(options)));
+        machine.start(Map.of(), ExternalCommands.args(isEmbedded() ? List.of() : List.of(subcommand(), "run"), List.of(options)));
     }
 
     /** Restarts the node after {@link #kill} and waits until it is ready. */
@@ -177,13 +177,13 @@ public final class FabricNode {
     /**
      * Runs a {@code fabric} command on the node's machine with the node's credential and returns the output.
      *
-     * @throws LabException if the command fails
+     * @throws TestClusterException if the command fails
      */
     public String runCli(Object... arguments) {
-        Shell.Result result = machine.runProgram(Shell.args(arguments));
+        ExternalCommands.Result result = machine.runProgram(ExternalCommands.args(arguments));
         if (!result.ok()) {
-            throw new LabException(
-                    "'fabric " + Shell.args(arguments).get(0) + "' failed on " + this + ": " + result.reason());
+            throw new TestClusterException(
+                    "'fabric " + ExternalCommands.args(arguments).get(0) + "' failed on " + this + ": " + result.reason());
         }
         return result.out();
     }
@@ -259,7 +259,7 @@ public final class FabricNode {
     void startJoinTimer(List<Address> targets) {
         try {
             timingsFile = JoinTimings.startRecording(machine, targets);
-        } catch (LabException e) {
+        } catch (TestClusterException e) {
             // The peer was rejected and has exited. The caller reports that error; there are no timings.
         }
     }
@@ -282,11 +282,11 @@ public final class FabricNode {
 
     // The remaining methods delegate to the machine; see there for documentation.
 
-    public Shell.Result run(String... command) {
+    public ExternalCommands.Result run(String... command) {
         return machine.run(command);
     }
 
-    public Shell.Result runChecked(String... command) {
+    public ExternalCommands.Result runChecked(String... command) {
         return machine.runChecked(command);
     }
 

@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.api.net.Address;
-import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestMachine;
 import java.time.Duration;
 import java.util.Collection;
@@ -77,7 +77,7 @@ public record JoinTimings(Duration admitted, Duration handshake, Map<Address, Du
     /** Starts the timing script in a new session and returns the path of its output file, for {@link #parse}. */
     static String startRecording(TestMachine machine, Collection<Address> targets) {
         String file = machine.newTempPath();
-        machine.run(Shell.args("setsid", "-f", "sh", "-c", TIMING_SCRIPT, file, machine.pid(), targets));
+        machine.run(ExternalCommands.args("setsid", "-f", "sh", "-c", TIMING_SCRIPT, file, machine.pid(), targets));
         return file;
     }
 
@@ -112,7 +112,7 @@ public record JoinTimings(Duration admitted, Duration handshake, Map<Address, Du
 
     private static Duration elapsed(double start, double timestamp) {
         if (timestamp < start) {
-            throw new LabException("clock of the test machine went backwards");
+            throw new TestClusterException("clock of the test machine went backwards");
         }
         return Duration.ofMillis(Math.round((timestamp - start) * 1_000));
     }

@@ -3,8 +3,8 @@ package io.wgfabric.simulation.cluster;
 import io.wgfabric.cli.FabricMain;
 import io.wgfabric.cli.cds.CdsTraining;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -75,7 +75,7 @@ public final class JvmCommands {
                         "-XX:+UnlockDiagnosticVMOptions",
                         "-XX:ArchiveRelocationMode=0");
         List<String> logOptions = List.of("-Xlog:disable", "-Xlog:all=error,cds*=off:stderr");
-        return Shell.args(
+        return ExternalCommands.args(
                 JAVA,
                 cdsOptions,
                 logOptions,
@@ -83,7 +83,7 @@ public final class JvmCommands {
                 "-cp",
                 jarClassPath + ":" + DIRECTORIES,
                 mainClass.getName(),
-                Shell.args(arguments));
+                ExternalCommands.args(arguments));
     }
 
     /**
@@ -149,7 +149,7 @@ public final class JvmCommands {
             }
             return copy;
         } catch (IOException e) {
-            throw new LabException("cannot create an unsigned copy of " + jar + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot create an unsigned copy of " + jar + ": " + e.getMessage(), e);
         }
     }
 
@@ -178,8 +178,8 @@ public final class JvmCommands {
         Path tempFile = directory.resolve("classes.jsa");
         try {
             runChecked(
-                    forMainClass(Shell.args(FAST_STARTUP, "-XX:DumpLoadedClassList=" + classList), CdsTraining.class));
-            runChecked(Shell.args(
+                    forMainClass(ExternalCommands.args(FAST_STARTUP, "-XX:DumpLoadedClassList=" + classList), CdsTraining.class));
+            runChecked(ExternalCommands.args(
                     JAVA,
                     "-Xshare:dump",
                     "-XX:SharedClassListFile=" + classList,
@@ -188,16 +188,16 @@ public final class JvmCommands {
                     jarClassPath));
             Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            throw new LabException("cannot save the CDS archive: " + e.getMessage(), e);
+            throw new TestClusterException("cannot save the CDS archive: " + e.getMessage(), e);
         } finally {
             TestFiles.deleteRecursively(directory);
         }
     }
 
     private static void runChecked(List<String> command) {
-        Shell.Result result = Shell.run(Await.DEFAULT_TIMEOUT, Map.of(), command);
+        ExternalCommands.Result result = ExternalCommands.run(Await.DEFAULT_TIMEOUT, Map.of(), command);
         if (!result.ok()) {
-            throw new LabException("cannot create the CDS archive: " + result.reason());
+            throw new TestClusterException("cannot create the CDS archive: " + result.reason());
         }
     }
 }

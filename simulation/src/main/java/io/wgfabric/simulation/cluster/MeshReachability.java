@@ -3,7 +3,7 @@ package io.wgfabric.simulation.cluster;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.ParallelTasks;
 import java.time.Duration;
 import java.util.Collections;
@@ -95,11 +95,11 @@ public record MeshReachability(
     /**
      * Returns this result if all pairs are reachable.
      *
-     * @throws LabException if any pair is unreachable; the message lists the addresses
+     * @throws TestClusterException if any pair is unreachable; the message lists the addresses
      */
     public MeshReachability requireComplete() {
         if (!isComplete()) {
-            throw new LabException(toString());
+            throw new TestClusterException(toString());
         }
         return this;
     }

@@ -1,9 +1,9 @@
 package io.wgfabric.simulation.cluster;
 
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 
 /** Thrown when a node exits or times out during startup. The node's log has the details. */
-public final class NodeStartupException extends LabException {
+public final class NodeStartupException extends TestClusterException {
     private static final long serialVersionUID = 1L;
 
     private final transient FabricNode node;

@@ -2,7 +2,7 @@ package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.netns.LinkFaultInjector;
 import io.wgfabric.simulation.netns.NamespaceHost;
@@ -123,7 +123,7 @@ public final class RestClient {
                         !path.equals("/v1/join"),
                         TIMEOUT.toMillis())));
         if (out.checkError()) {
-            throw new LabException("REST proxy on " + machine + " has exited");
+            throw new TestClusterException("REST proxy on " + machine + " has exited");
         }
         Response timeoutResponse = new Response(id, Completion.NO_ANSWER, 0, "timed out waiting for the REST proxy");
         Response response = future.completeOnTimeout(
@@ -155,7 +155,7 @@ public final class RestClient {
     /**
      * Retries a request on each manager in turn, with one idempotency key, until there is a definite response.
      *
-     * @throws LabException if the request is rejected or times out after three minutes
+     * @throws TestClusterException if the request is rejected or times out after three minutes
      */
     public JsonNode sendWithRetry(String method, String path, @Nullable Object body) {
         String idempotencyKey = UUID.randomUUID().toString();
@@ -171,7 +171,7 @@ public final class RestClient {
                                 && !retryableStatuses.contains(response.status()))
                         .findFirst());
         if (finalResponse.status() >= 300) {
-            throw new LabException(method + " " + path + " was rejected: " + finalResponse.body());
+            throw new TestClusterException(method + " " + path + " was rejected: " + finalResponse.body());
         }
         return parseJson(finalResponse.body());
     }
@@ -180,7 +180,7 @@ public final class RestClient {
         try {
             return Json.mapper().readTree(json);
         } catch (JacksonException e) {
-            throw new LabException("invalid JSON: " + json, e);
+            throw new TestClusterException("invalid JSON: " + json, e);
         }
     }
 }

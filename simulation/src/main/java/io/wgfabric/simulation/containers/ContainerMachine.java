@@ -10,8 +10,8 @@ import com.github.dockerjava.api.model.HealthCheck;
 import com.github.dockerjava.api.model.HostConfig;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestMachine;
 import java.io.IOException;
 import java.util.List;
@@ -134,7 +134,7 @@ final class ContainerMachine extends TestMachine {
         try {
             container.start();
         } catch (ContainerLaunchException e) {
-            throw new LabException("cannot start container " + this + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot start container " + this + ": " + e.getMessage(), e);
         }
     }
 
@@ -165,13 +165,13 @@ final class ContainerMachine extends TestMachine {
     }
 
     @Override
-    public Shell.Result runProgram(List<String> arguments) {
-        return exec("fabric", Shell.args("fabric", arguments));
+    public ExternalCommands.Result runProgram(List<String> arguments) {
+        return exec("fabric", ExternalCommands.args("fabric", arguments));
     }
 
     /** Runs a command in the persistent shell, or with {@code docker exec} if the shell is busy. */
     @Override
-    public Shell.Result run(List<String> command) {
+    public ExternalCommands.Result run(List<String> command) {
         if (!shellLock.tryLock()) {
             return exec("root", command);
         }
@@ -187,11 +187,11 @@ final class ContainerMachine extends TestMachine {
             throw timeoutException(command);
         } catch (DockerException | IOException | ExecutionException e) {
             closeShell();
-            throw new LabException("cannot run '" + command.get(0) + "' on " + this + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot run '" + command.get(0) + "' on " + this + ": " + e.getMessage(), e);
         } catch (InterruptedException e) {
             closeShell();
             Thread.currentThread().interrupt();
-            throw new LabException("interrupted", e);
+            throw new TestClusterException("interrupted", e);
         } finally {
             shellLock.unlock();
         }
@@ -209,17 +209,17 @@ final class ContainerMachine extends TestMachine {
         }
     }
 
-    private LabException timeoutException(List<String> command) {
-        return new LabException(
+    private TestClusterException timeoutException(List<String> command) {
+        return new TestClusterException(
                 "'" + command.get(0) + "' on " + this + " timed out after " + COMMAND_TIMEOUT.toSeconds() + " s");
     }
 
     /**
      * Runs a command in the container and waits for it to exit.
      *
-     * @throws LabException if the container is not running or the command times out
+     * @throws TestClusterException if the container is not running or the command times out
      */
-    private Shell.Result exec(String user, List<String> command) {
+    private ExternalCommands.Result exec(String user, List<String> command) {
         ToStringConsumer out = new ToStringConsumer();
         ToStringConsumer err = new ToStringConsumer();
         try (FrameConsumerResultCallback frames = new FrameConsumerResultCallback()) {
@@ -240,12 +240,12 @@ final class ContainerMachine extends TestMachine {
                 throw timeoutException(command);
             }
             Long status = DockerEngine.client().inspectExecCmd(execId).exec().getExitCodeLong();
-            return new Shell.Result(status == null ? -1 : status.intValue(), out.toUtf8String(), err.toUtf8String());
+            return new ExternalCommands.Result(status == null ? -1 : status.intValue(), out.toUtf8String(), err.toUtf8String());
         } catch (DockerException | IOException e) {
-            throw new LabException("cannot run '" + command.get(0) + "' on " + this + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot run '" + command.get(0) + "' on " + this + ": " + e.getMessage(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new LabException("interrupted", e);
+            throw new TestClusterException("interrupted", e);
         }
     }
 

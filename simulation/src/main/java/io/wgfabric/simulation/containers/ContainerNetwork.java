@@ -1,9 +1,9 @@
 package io.wgfabric.simulation.containers;
 
 import io.wgfabric.api.common.Role;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.ParallelTasks;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.machine.TestMachine;
 import io.wgfabric.simulation.machine.TestNetwork;
@@ -39,12 +39,12 @@ public final class ContainerNetwork extends TestNetwork {
      * Creates a network that uses the images with the given tag.
      *
      * @param progress receives messages about cleanup and privilege fallback
-     * @throws LabException if Docker is unavailable or an image is missing
+     * @throws TestClusterException if Docker is unavailable or an image is missing
      */
     public static TestNetwork open(
             String tag, ContainerPrivilege privilege, Path logDirectory, Consumer<String> progress) {
         unavailableReason(tag).ifPresent(reason -> {
-            throw new LabException(reason);
+            throw new TestClusterException(reason);
         });
         if (DockerEngine.removeAbandoned() > 0) {
             progress.accept("Removed containers left behind by a killed process");
@@ -65,7 +65,7 @@ public final class ContainerNetwork extends TestNetwork {
     /** Skips the calling test and prints the reason. With {@code -Dfabric.engine=required}, fails the test instead. */
     public static void skipTest(String reason) {
         if ("required".equals(System.getProperty("fabric.engine"))) {
-            throw new LabException(reason);
+            throw new TestClusterException(reason);
         }
         System.out.println("Skipping test: " + reason);
         throw new TestAbortedException(reason);
@@ -111,6 +111,6 @@ public final class ContainerNetwork extends TestNetwork {
 
     @Override
     public List<String> leakedResources() {
-        return Shell.args(DockerEngine.resourceNames(id), super.leakedResources());
+        return ExternalCommands.args(DockerEngine.resourceNames(id), super.leakedResources());
     }
 }

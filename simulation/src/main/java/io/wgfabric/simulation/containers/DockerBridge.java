@@ -5,7 +5,7 @@ import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.Network.Ipam;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.util.List;
 import java.util.Map;
 
@@ -27,7 +27,7 @@ final class DockerBridge implements AutoCloseable {
     /**
      * Creates a bridge network on a free subnet.
      *
-     * @throws LabException if Docker has no free subnet
+     * @throws TestClusterException if Docker has no free subnet
      */
     static DockerBridge create(String name, Map<String, String> labels) {
         for (int attempt = 1; ; attempt++) {
@@ -40,7 +40,7 @@ final class DockerBridge implements AutoCloseable {
             } catch (DockerException e) {
                 // Another process took the subnet in the meantime.
                 if (attempt == MAX_ATTEMPTS) {
-                    throw new LabException("cannot create Docker network: " + e.getMessage(), e);
+                    throw new TestClusterException("cannot create Docker network: " + e.getMessage(), e);
                 }
             }
         }
@@ -63,7 +63,7 @@ final class DockerBridge implements AutoCloseable {
                     .map(config -> Prefix.parse(String.valueOf(config.getSubnet())))
                     .filter(Prefix::isV4)
                     .findFirst()
-                    .orElseThrow(() -> new LabException("Docker did not assign an IPv4 subnet to the network"));
+                    .orElseThrow(() -> new TestClusterException("Docker did not assign an IPv4 subnet to the network"));
         } finally {
             DockerEngine.client().removeNetworkCmd(probe).exec();
         }

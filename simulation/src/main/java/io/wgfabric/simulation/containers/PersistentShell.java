@@ -4,7 +4,7 @@ import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.async.ResultCallback;
 import com.github.dockerjava.api.model.Frame;
 import com.github.dockerjava.api.model.StreamType;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -29,7 +29,7 @@ final class PersistentShell extends ResultCallback.Adapter<Frame> {
     private final String marker = UUID.randomUUID().toString();
     private final Pipe input;
 
-    private @Nullable CompletableFuture<Shell.Result> pending;
+    private @Nullable CompletableFuture<ExternalCommands.Result> pending;
     private final StreamBuffer out = new StreamBuffer();
     private final StreamBuffer err = new StreamBuffer();
     private boolean closed;
@@ -59,8 +59,8 @@ final class PersistentShell extends ResultCallback.Adapter<Frame> {
     }
 
     /** Starts a command. The previous command must have finished. The future fails if the shell exits first. */
-    CompletableFuture<Shell.Result> run(List<String> command) throws IOException {
-        CompletableFuture<Shell.Result> result = new CompletableFuture<>();
+    CompletableFuture<ExternalCommands.Result> run(List<String> command) throws IOException {
+        CompletableFuture<ExternalCommands.Result> result = new CompletableFuture<>();
         synchronized (this) {
             if (closed) {
                 throw new IOException("container shell has exited");
@@ -88,7 +88,7 @@ final class PersistentShell extends ResultCallback.Adapter<Frame> {
     public synchronized void onNext(Frame frame) {
         (frame.getStreamType() == StreamType.STDERR ? err : out).add(frame.getPayload());
         if (pending != null && out.isComplete() && err.isComplete()) {
-            pending.complete(new Shell.Result(out.status(), out.text(), err.text()));
+            pending.complete(new ExternalCommands.Result(out.status(), out.text(), err.text()));
             pending = null;
         }
     }

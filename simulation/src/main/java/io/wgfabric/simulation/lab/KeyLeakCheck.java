@@ -3,7 +3,7 @@ package io.wgfabric.simulation.lab;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -39,7 +39,7 @@ final class KeyLeakCheck {
             }
             return search(scanner, nodes);
         } catch (IOException e) {
-            throw new LabException("cannot scan for private keys: " + e.getMessage(), e);
+            throw new TestClusterException("cannot scan for private keys: " + e.getMessage(), e);
         }
     }
 
@@ -84,7 +84,7 @@ final class KeyLeakCheck {
         try (Stream<Path> files = Files.walk(node.host().dataDirectory())) {
             file = files.filter(path -> path.endsWith(KEY_FILE))
                     .findFirst()
-                    .orElseThrow(() -> new LabException(KEY_FILE + " not found on " + node));
+                    .orElseThrow(() -> new TestClusterException(KEY_FILE + " not found on " + node));
         }
         JsonNode json = Json.mapper().readTree(Files.readAllBytes(file));
         return List.of(

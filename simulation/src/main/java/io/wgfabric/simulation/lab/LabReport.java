@@ -3,7 +3,7 @@ package io.wgfabric.simulation.lab;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +45,7 @@ final class LabReport {
     /**
      * Runs a step and prints its duration and the text that it returns.
      *
-     * @throws LabException if the step throws it, in which case the lab cannot continue
+     * @throws TestClusterException if the step throws it, in which case the lab cannot continue
      */
     void runStep(LabConsole console, String title, Supplier<String> action) {
         long failuresBefore = failureCount();
@@ -57,7 +57,7 @@ final class LabReport {
                     failureCount() == failuresBefore ? LabConsole.StepStatus.OK : LabConsole.StepStatus.FAILED,
                     Durations.since(start),
                     detail);
-        } catch (LabException e) {
+        } catch (TestClusterException e) {
             console.endStep(LabConsole.StepStatus.FAILED, Durations.since(start), check(title, false, e.message()));
             throw e;
         }

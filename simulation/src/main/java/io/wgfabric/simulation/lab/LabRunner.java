@@ -5,8 +5,8 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.cluster.NodeStartupException;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,7 +40,7 @@ final class LabRunner {
      * Runs the demo cluster from setup to cleanup.
      *
      * @return the exit status, which is 0 only if every check passed
-     * @throws LabException if this host cannot run the lab
+     * @throws TestClusterException if this host cannot run the lab
      */
     int run() {
         long start = System.nanoTime();
@@ -91,9 +91,9 @@ final class LabRunner {
         console.setActivity("First run only; this takes a few minutes");
         Path buildScript = Path.of(System.getProperty(JvmCommands.LAUNCHER_PROPERTY, "fabric"))
                 .resolveSibling("deploy/images/build");
-        Shell.Result result = Shell.run(BUILD_TIMEOUT, Map.of(), List.of(buildScript.toString()));
+        ExternalCommands.Result result = ExternalCommands.run(BUILD_TIMEOUT, Map.of(), List.of(buildScript.toString()));
         if (!result.ok()) {
-            throw new LabException(buildScript + " failed: " + result.reason());
+            throw new TestClusterException(buildScript + " failed: " + result.reason());
         }
         return "images built";
     }
@@ -115,7 +115,7 @@ final class LabRunner {
                         () -> new KeyLeakCheck(report).check(fabric.nodes()));
             }
             rows.addAll(scenarios.nodeRows());
-        } catch (LabException e) {
+        } catch (TestClusterException e) {
             if (report.failureCount() == 0) {
                 report.check("All scenarios complete", false, e.message());
             }

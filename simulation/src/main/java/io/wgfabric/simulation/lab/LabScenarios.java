@@ -7,7 +7,7 @@ import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.MeshReachability;
 import io.wgfabric.simulation.cluster.NodeStartupException;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.PingStats;
 import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.TestMachine;
@@ -32,7 +32,7 @@ import tools.jackson.databind.JsonNode;
 /**
  * The four demo cluster scenarios: join, leader failover, scale-out, and key rotation with token revocation. They run
  * in sequence on one cluster, with any engine that supports tunnels. A failed check is recorded and the run continues;
- * a step that cannot complete throws {@link LabException}.
+ * a step that cannot complete throws {@link TestClusterException}.
  */
 public final class LabScenarios {
     /** The time after a handshake at which a WireGuard session expires. */
@@ -265,7 +265,7 @@ public final class LabScenarios {
                 .valueStream()
                 .filter(row -> row.path("id").asString("").equals(token.id()))
                 .findFirst()
-                .orElseThrow(() -> new LabException("token " + token.id() + " not found in the token list"));
+                .orElseThrow(() -> new TestClusterException("token " + token.id() + " not found in the token list"));
     }
 
     private static int useCount(JsonNode tokenList, JoinToken token) {

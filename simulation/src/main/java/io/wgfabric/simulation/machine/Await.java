@@ -38,12 +38,12 @@ public final class Await {
      * Waits until the condition is true and returns the elapsed time.
      *
      * @param description describes the condition in the timeout message
-     * @throws LabException on timeout
+     * @throws TestClusterException on timeout
      */
     public static Duration until(String description, Duration timeout, BooleanSupplier condition) {
         long start = System.nanoTime();
         if (!poll(timeout, condition)) {
-            throw new LabException("timed out after " + timeout.toSeconds() + " s waiting for: " + description);
+            throw new TestClusterException("timed out after " + timeout.toSeconds() + " s waiting for: " + description);
         }
         return Durations.since(start);
     }

@@ -41,7 +41,7 @@ public final class ClockSkewInjector {
         List<String> variables = List.of(
                 "FAKETIME_CACHE_DURATION=1", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0");
         library()
-                .ifPresent(library -> machine.setWrapper(Shell.args(
+                .ifPresent(library -> machine.setWrapper(ExternalCommands.args(
                         "sh",
                         "-c",
                         script,

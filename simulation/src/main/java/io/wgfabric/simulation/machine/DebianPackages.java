@@ -18,11 +18,11 @@ public final class DebianPackages {
      *
      * @param packages maps each program to its Debian package
      * @param progress receives a message that lists the packages being installed
-     * @throws LabException if automatic installation is not possible; the message lists the packages
+     * @throws TestClusterException if automatic installation is not possible; the message lists the packages
      */
     public static void ensureInstalled(Map<String, String> packages, Consumer<String> progress) {
         List<String> missing = packages.keySet().stream()
-                .filter(program -> !Shell.isInstalled(program))
+                .filter(program -> !ExternalCommands.isInstalled(program))
                 .map(packages::get)
                 .sorted()
                 .toList();
@@ -30,12 +30,12 @@ public final class DebianPackages {
             return;
         }
         String names = String.join(" ", missing);
-        if (!Shell.isInstalled("apt-get") || !isDebian(TestFiles.read(Path.of("/etc/os-release"), 0))) {
-            throw new LabException("required programs are missing; install these Debian"
+        if (!ExternalCommands.isInstalled("apt-get") || !isDebian(TestFiles.read(Path.of("/etc/os-release"), 0))) {
+            throw new TestClusterException("required programs are missing; install these Debian"
                     + " packages or their equivalents and retry: " + names);
         }
         progress.accept("Installing with apt-get: " + names);
-        List<String> installArguments = Shell.args(
+        List<String> installArguments = ExternalCommands.args(
                 "install",
                 "-q",
                 "-y",
@@ -44,22 +44,22 @@ public final class DebianPackages {
         if (!apt(installArguments).ok()) {
             // The package lists may be empty or outdated on a fresh machine.
             apt(List.of("update", "-q"));
-            Shell.runChecked(apt(installArguments), Shell.args("apt-get", installArguments));
+            ExternalCommands.runChecked(apt(installArguments), ExternalCommands.args("apt-get", installArguments));
         }
     }
 
     /** Pins wireguard-go to the newest available version, because apt does not select backports by default. */
     private static String pinLatestVersion(String name) {
         String[] fields = name.equals("wireguard-go")
-                ? Shell.run("apt-cache", "madison", name).out().split("\\|", -1)
+                ? ExternalCommands.run("apt-cache", "madison", name).out().split("\\|", -1)
                 : new String[0];
         return fields.length > 1 ? name + "=" + fields[1].strip() : name;
     }
 
-    private static Shell.Result apt(List<String> arguments) {
+    private static ExternalCommands.Result apt(List<String> arguments) {
         List<String> command = new ArrayList<>(List.of("apt-get", "-o", "DPkg::Lock::Timeout=120"));
         command.addAll(arguments);
-        return Shell.run(INSTALL_TIMEOUT, Map.of("DEBIAN_FRONTEND", "noninteractive"), command);
+        return ExternalCommands.run(INSTALL_TIMEOUT, Map.of("DEBIAN_FRONTEND", "noninteractive"), command);
     }
 
     /** Returns whether the os-release(5) contents describe Debian or a derivative. */

@@ -65,44 +65,44 @@ public class LocalMachine extends TestMachine {
 
     /** Wraps a command so that it is exec'd inside this machine. */
     protected List<String> wrapCommand(List<String> command) {
-        return Shell.args("env", "FABRIC_DATA=" + dataDirectory(), command);
+        return ExternalCommands.args("env", "FABRIC_DATA=" + dataDirectory(), command);
     }
 
     @Override
-    public final Shell.Result run(List<String> command) {
+    public final ExternalCommands.Result run(List<String> command) {
         return run(COMMAND_TIMEOUT, Map.of(), command);
     }
 
-    public final Shell.Result run(Duration timeout, Map<String, String> environment, List<String> command) {
-        return Shell.awaitResult(
-                network.launch(() -> Shell.start(environment, wrapCommand(command))), timeout, command);
+    public final ExternalCommands.Result run(Duration timeout, Map<String, String> environment, List<String> command) {
+        return ExternalCommands.awaitResult(
+                network.launch(() -> ExternalCommands.start(environment, wrapCommand(command))), timeout, command);
     }
 
     @Override
-    public final Shell.Result runProgram(List<String> arguments) {
-        return run(Shell.args(mainCommand, arguments));
+    public final ExternalCommands.Result runProgram(List<String> arguments) {
+        return run(ExternalCommands.args(mainCommand, arguments));
     }
 
     /** Starts a background process that runs until it is terminated or the network is closed. */
     public final Process spawn(Map<String, String> environment, Path log, List<String> command) {
-        return network.launch(() -> Shell.start(environment, log, wrapCommand(command)));
+        return network.launch(() -> ExternalCommands.start(environment, log, wrapCommand(command)));
     }
 
     /** Starts a background process with piped standard input and output. Standard error goes to a log file. */
     public final Process spawnPiped(List<String> command) {
         Path errorLog = network.logDirectory().resolve(name() + "-helpers.log");
-        return network.launch(() -> Shell.startPiped(Map.of(), errorLog, wrapCommand(command)));
+        return network.launch(() -> ExternalCommands.startPiped(Map.of(), errorLog, wrapCommand(command)));
     }
 
     @Override
     public final synchronized void start(Map<String, String> environment, List<String> arguments) {
         if (isRunning()) {
-            throw new LabException("main process of " + this + " is already running");
+            throw new TestClusterException("main process of " + this + " is already running");
         }
         logEvent("Starting");
         outputOffset = logFile().toFile().length();
         paused = false;
-        process = spawn(environment, logFile(), Shell.args(wrapper, mainCommand, arguments));
+        process = spawn(environment, logFile(), ExternalCommands.args(wrapper, mainCommand, arguments));
     }
 
     /** Appends a timestamped test event to the machine's log. */
@@ -146,7 +146,7 @@ public class LocalMachine extends TestMachine {
     @Override
     public final void kill() {
         logEvent("kill -9");
-        Shell.awaitExit(process().destroyForcibly());
+        ExternalCommands.awaitExit(process().destroyForcibly());
     }
 
     @Override
@@ -169,13 +169,13 @@ public class LocalMachine extends TestMachine {
     private void signal(String signalName) {
         if (isRunning()) {
             logEvent("kill -" + signalName);
-            Shell.run("sh", "-c", "kill -" + signalName + " " + pid());
+            ExternalCommands.run("sh", "-c", "kill -" + signalName + " " + pid());
         }
     }
 
     @Override
     public void disconnect() {
-        throw new LabException(
+        throw new TestClusterException(
                 "cannot disconnect " + this + ": it is a plain process; use network namespaces or containers");
     }
 

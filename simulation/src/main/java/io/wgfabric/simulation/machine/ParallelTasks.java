@@ -49,10 +49,10 @@ public final class ParallelTasks {
             if (e.getCause() instanceof RuntimeException cause) {
                 throw cause;
             }
-            throw new LabException("parallel task failed: " + e.getCause(), e);
+            throw new TestClusterException("parallel task failed: " + e.getCause(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new LabException("interrupted", e);
+            throw new TestClusterException("interrupted", e);
         } finally {
             workers.shutdownNow();
         }

@@ -76,13 +76,13 @@ public final class PingStream implements AutoCloseable {
     /**
      * Stops the pings and returns their statistics.
      *
-     * @throws LabException if no packets were sent
+     * @throws TestClusterException if no packets were sent
      */
     public PingStats stop() {
         Optional<PingStats> total = directions.stream().map(Direction::stats).reduce(PingStats::plus);
         close();
         return total.filter(stats -> stats.sent() > 0)
-                .orElseThrow(() -> new LabException("fping did not report any packets"));
+                .orElseThrow(() -> new TestClusterException("fping did not report any packets"));
     }
 
     /** Stops the pings without collecting statistics. Idempotent. */
@@ -91,7 +91,7 @@ public final class PingStream implements AutoCloseable {
         for (Direction direction : directions) {
             try {
                 direction.from().sh("kill $1", direction.pid());
-            } catch (LabException e) {
+            } catch (TestClusterException e) {
                 // The ping process has already exited with its machine.
             }
         }

@@ -12,7 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** File utilities for the test kit that report I/O errors as {@link LabException}. */
+/** File utilities for the test kit that report I/O errors as {@link TestClusterException}. */
 public final class TestFiles {
     /** The system's temporary directory. */
     public static final Path TEMP_DIRECTORY = Path.of(System.getProperty("java.io.tmpdir"));
@@ -24,7 +24,7 @@ public final class TestFiles {
         try {
             return Files.createDirectories(directory);
         } catch (IOException e) {
-            throw new LabException("cannot create directory " + directory + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot create directory " + directory + ": " + e.getMessage(), e);
         }
     }
 
@@ -33,7 +33,7 @@ public final class TestFiles {
         try {
             return Files.createTempDirectory(createDirectories(parent.toAbsolutePath()), prefix);
         } catch (IOException e) {
-            throw new LabException("cannot create a temporary directory in " + parent + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot create a temporary directory in " + parent + ": " + e.getMessage(), e);
         }
     }
 
@@ -43,7 +43,7 @@ public final class TestFiles {
         try {
             return Files.writeString(file, text, options);
         } catch (IOException e) {
-            throw new LabException("cannot write " + file + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot write " + file + ": " + e.getMessage(), e);
         }
     }
 
@@ -59,7 +59,7 @@ public final class TestFiles {
         } catch (NoSuchFileException e) {
             return "";
         } catch (IOException e) {
-            throw new LabException("cannot read " + file + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot read " + file + ": " + e.getMessage(), e);
         }
     }
 
@@ -73,7 +73,7 @@ public final class TestFiles {
                 Files.deleteIfExists(path);
             }
         } catch (IOException | UncheckedIOException e) {
-            throw new LabException("cannot remove " + directory + ": " + e.getMessage(), e);
+            throw new TestClusterException("cannot remove " + directory + ": " + e.getMessage(), e);
         }
     }
 }

@@ -11,7 +11,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A host in a test network, with an address, a disk and one main process. Methods block and throw {@link LabException}
+ * A host in a test network, with an address, a disk and one main process. Methods block and throw {@link TestClusterException}
  * on failure. They are thread-safe, but inject only one fault at a time.
  */
 public abstract class TestMachine {
@@ -40,10 +40,10 @@ public abstract class TestMachine {
     public abstract Address address();
 
     /** Runs a command and waits up to one minute for it to exit. */
-    public abstract Shell.Result run(List<String> command);
+    public abstract ExternalCommands.Result run(List<String> command);
 
     /** Runs the main executable as a one-off command, such as {@code fabric status}, and waits for it to exit. */
-    public abstract Shell.Result runProgram(List<String> arguments);
+    public abstract ExternalCommands.Result runProgram(List<String> arguments);
 
     /** Starts the main process with the existing disk contents. Does not wait for it to be ready. */
     public abstract void start(Map<String, String> environment, List<String> arguments);
@@ -93,22 +93,22 @@ public abstract class TestMachine {
         return exitStatus().orElseThrow();
     }
 
-    public final Shell.Result run(String... command) {
+    public final ExternalCommands.Result run(String... command) {
         return run(List.of(command));
     }
 
-    /** Runs a command and throws {@link LabException} if it fails. */
-    public final Shell.Result runChecked(String... command) {
-        return Shell.runChecked(run(command), List.of(command));
+    /** Runs a command and throws {@link TestClusterException} if it fails. */
+    public final ExternalCommands.Result runChecked(String... command) {
+        return ExternalCommands.runChecked(run(command), List.of(command));
     }
 
     /**
-     * Runs a shell script with positional arguments and returns its stripped output. Throws {@link LabException} if the
+     * Runs a shell script with positional arguments and returns its stripped output. Throws {@link TestClusterException} if the
      * script fails.
      */
     public final String sh(String script, Object... arguments) {
-        Shell.Result result = run(Shell.args("sh", "-ec", script, name, Shell.args(arguments)));
-        return Shell.runChecked(result, script.lines().limit(1).toList()).out().strip();
+        ExternalCommands.Result result = run(ExternalCommands.args("sh", "-ec", script, name, ExternalCommands.args(arguments)));
+        return ExternalCommands.runChecked(result, script.lines().limit(1).toList()).out().strip();
     }
 
     /** Returns an unused path for a temporary file that is deleted with the machine. */
@@ -125,10 +125,10 @@ public abstract class TestMachine {
      * second, because each ping passes through WireGuard four times and more would only queue for the CPU.
      */
     public final Set<Address> unreachable(Collection<Address> targets) {
-        Shell.Result result = run(Shell.args("fping", "-a", "-r1", "-B1", "-t500", "-i10", targets));
+        ExternalCommands.Result result = run(ExternalCommands.args("fping", "-a", "-r1", "-B1", "-t500", "-i10", targets));
         // Exit status 1 means that some targets are unreachable.
         if (result.status() > 1) {
-            throw new LabException("fping failed on " + name + ": " + result.reason());
+            throw new TestClusterException("fping failed on " + name + ": " + result.reason());
         }
         Set<Address> unreachable = new TreeSet<>(targets);
         result.out().lines().map(Address::parse).forEach(unreachable::remove);

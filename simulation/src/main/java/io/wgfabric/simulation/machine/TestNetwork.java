@@ -91,7 +91,7 @@ public abstract class TestNetwork implements AutoCloseable {
 
     protected final synchronized void requireOpen() {
         if (closed) {
-            throw new LabException("test network is closed");
+            throw new TestClusterException("test network is closed");
         }
     }
 
@@ -110,7 +110,7 @@ public abstract class TestNetwork implements AutoCloseable {
         if (!closed) {
             closed = true;
             processes.forEach(Process::destroyForcibly);
-            processes.forEach(Shell::awaitExit);
+            processes.forEach(ExternalCommands::awaitExit);
             removeMachines();
             TestFiles.deleteRecursively(directory);
         }

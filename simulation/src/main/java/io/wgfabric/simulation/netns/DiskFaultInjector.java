@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.netns;
 
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,7 +39,7 @@ public final class DiskFaultInjector {
     }
 
     private static List<String> mountCommand(NamespaceHost host, boolean writable) {
-        return Shell.args("sh", "-c", MOUNT_SCRIPT, writable ? "rw" : "ro", image(host), host.disk());
+        return ExternalCommands.args("sh", "-c", MOUNT_SCRIPT, writable ? "rw" : "ro", image(host), host.disk());
     }
 
     /** Fills the disk completely. */

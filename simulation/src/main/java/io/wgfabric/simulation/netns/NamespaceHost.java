@@ -3,7 +3,7 @@ package io.wgfabric.simulation.netns;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.LocalMachine;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,10 +64,10 @@ public final class NamespaceHost extends LocalMachine {
     @Override
     protected List<String> wrapCommand(List<String> command) {
         if (overlayPid != 0) {
-            return Shell.args("nsenter", "-t", overlayPid, "-m", "-n", "setsid", super.wrapCommand(command));
+            return ExternalCommands.args("nsenter", "-t", overlayPid, "-m", "-n", "setsid", super.wrapCommand(command));
         }
         String script = "mount --bind \"$0\" /run && exec setsid \"$@\"";
-        return Shell.args(
+        return ExternalCommands.args(
                 "ip", "netns", "exec", namespace, "sh", "-c", script, runDirectory, super.wrapCommand(command));
     }
 
@@ -105,8 +105,8 @@ public final class NamespaceHost extends LocalMachine {
         """;
         // A systemd component must match the installed systemd version.
         String version = name.startsWith("systemd") ? "=" + sh("dpkg-query -W -f '${Version}' systemd") : "";
-        Shell.runChecked("env", "-C", disk().toString(), "apt-get", "download", name + version);
-        Process holder = spawnPiped(Shell.args("sh", "-ec", script, disk()));
+        ExternalCommands.runChecked("env", "-C", disk().toString(), "apt-get", "download", name + version);
+        Process holder = spawnPiped(ExternalCommands.args("sh", "-ec", script, disk()));
         Await.until(
                 "package " + name + " to be unpacked", COMMAND_TIMEOUT, () -> Files.exists(disk().resolve("unpacked")));
         overlayPid = holder.pid();

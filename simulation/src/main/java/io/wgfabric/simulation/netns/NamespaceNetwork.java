@@ -5,8 +5,8 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.DebianPackages;
-import io.wgfabric.simulation.machine.LabException;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.machine.TestNetwork;
 import java.nio.file.Files;
@@ -59,7 +59,7 @@ public final class NamespaceNetwork extends TestNetwork {
     /** The router's end of a host's veth pair. */
     private record RouterPort(NamespaceHost router, String name) {}
 
-    private final LabId id = LabId.next();
+    private final TestNetworkId id = TestNetworkId.next();
     private final Topology topology;
     private final NamespaceHost backbone;
     private final Map<NamespaceHost, RouterPort> ports = new HashMap<>();
@@ -67,7 +67,7 @@ public final class NamespaceNetwork extends TestNetwork {
     private NamespaceNetwork(Topology topology, Path logDirectory) {
         super(logDirectory);
         this.topology = topology;
-        LabRegistry.add(id, directory());
+        TestNetworkRegistry.add(id, directory());
         closeOnShutdown();
         backbone = new NamespaceHost(this, "net", Address.parse("169.254.1.1"));
         backbone.sh("ip link set lo up");
@@ -82,13 +82,13 @@ public final class NamespaceNetwork extends TestNetwork {
             return Optional.of("network namespaces require Linux");
         }
         for (String program : PACKAGES.keySet()) {
-            if (!Shell.isInstalled(program)) {
+            if (!ExternalCommands.isInstalled(program)) {
                 return Optional.of("'" + program + "' is not installed");
             }
         }
-        LabId probe = LabId.next();
-        Shell.Result result = Shell.run("ip", "netns", "add", probe.namespace("net"));
-        Shell.run("ip", "netns", "del", probe.namespace("net"));
+        TestNetworkId probe = TestNetworkId.next();
+        ExternalCommands.Result result = ExternalCommands.run("ip", "netns", "add", probe.namespace("net"));
+        ExternalCommands.run("ip", "netns", "del", probe.namespace("net"));
         return result.ok() ? Optional.empty() : Optional.of("cannot create network namespaces: " + result.reason());
     }
 
@@ -101,16 +101,16 @@ public final class NamespaceNetwork extends TestNetwork {
      * Creates a network. On Debian, installs any missing programs first.
      *
      * @param progress receives messages about installed packages and cleanup
-     * @throws LabException if the host or the privileges of this process are insufficient
+     * @throws TestClusterException if the host or the privileges of this process are insufficient
      */
     public static NamespaceNetwork open(Topology topology, Path logDirectory, Consumer<String> progress) {
-        if (!Shell.run("id", "-u").out().strip().equals("0")) {
-            throw new LabException(
+        if (!ExternalCommands.run("id", "-u").out().strip().equals("0")) {
+            throw new TestClusterException(
                     "the lab must run as root to create network namespaces and WireGuard interfaces; use sudo");
         }
         DebianPackages.ensureInstalled(PACKAGES, progress);
         unavailableReason().ifPresent(reason -> {
-            throw new LabException("cannot run the lab on this host: " + reason);
+            throw new TestClusterException("cannot run the lab on this host: " + reason);
         });
         if (removeAbandoned() > 0) {
             progress.accept("Removed resources left behind by a killed lab");
@@ -124,25 +124,25 @@ public final class NamespaceNetwork extends TestNetwork {
      * @return the number of labs removed
      */
     static int removeAbandoned() {
-        List<LabRegistry.AbandonedLab> abandoned = LabRegistry.abandoned();
-        for (LabRegistry.AbandonedLab lab : abandoned) {
+        List<TestNetworkRegistry.AbandonedLab> abandoned = TestNetworkRegistry.abandoned();
+        for (TestNetworkRegistry.AbandonedLab lab : abandoned) {
             NetworkNamespaces.remove(namespaces(lab.id()));
             TestFiles.deleteRecursively(lab.directory());
-            LabRegistry.remove(lab.id());
+            TestNetworkRegistry.remove(lab.id());
         }
         return abandoned.size();
     }
 
-    private static List<String> namespaces(LabId id) {
+    private static List<String> namespaces(TestNetworkId id) {
         return NetworkNamespaces.list().stream()
-                .filter(name -> LabId.ofNamespace(name).equals(Optional.of(id)))
+                .filter(name -> TestNetworkId.ofNamespace(name).equals(Optional.of(id)))
                 .toList();
     }
 
     /**
      * Installs the WireGuard tools if necessary and returns a description of the implementation that nodes will use.
      *
-     * @throws LabException if a prerequisite is missing
+     * @throws TestClusterException if a prerequisite is missing
      */
     public String ensureWireGuard(Consumer<String> progress) {
         DebianPackages.ensureInstalled(Map.of("wg", "wireguard-tools"), progress);
@@ -153,11 +153,11 @@ public final class NamespaceNetwork extends TestNetwork {
         if (program.isBlank()) {
             program = "wireguard-go";
             DebianPackages.ensureInstalled(Map.of(program, program), progress);
-        } else if (!Shell.isInstalled(program)) {
-            throw new LabException("'" + program + "' (set in " + USERSPACE_VARIABLE + ") is not installed");
+        } else if (!ExternalCommands.isInstalled(program)) {
+            throw new TestClusterException("'" + program + "' (set in " + USERSPACE_VARIABLE + ") is not installed");
         }
         if (!Files.exists(Path.of("/dev/net/tun"))) {
-            throw new LabException("neither kernel WireGuard nor /dev/net/tun is available; load the tun module"
+            throw new TestClusterException("neither kernel WireGuard nor /dev/net/tun is available; load the tun module"
                     + " (in a container, pass --device /dev/net/tun)");
         }
         return program + " because kernel WireGuard is not available";
@@ -210,7 +210,7 @@ public final class NamespaceNetwork extends TestNetwork {
         RouterPort port = new RouterPort(router, "v" + ports.size());
         ports.put(host, port);
         // Run this outside the hosts, because their private /run hides the namespace names.
-        Shell.runChecked(
+        ExternalCommands.runChecked(
                 "sh",
                 "-c",
                 "ip -n $0 link add $1 up type veth peer name eth0 netns $2",
@@ -284,11 +284,11 @@ public final class NamespaceNetwork extends TestNetwork {
     @Override
     protected void removeMachines() {
         NetworkNamespaces.remove(namespaces(id));
-        LabRegistry.remove(id);
+        TestNetworkRegistry.remove(id);
     }
 
     @Override
     public List<String> leakedResources() {
-        return Shell.args(namespaces(id), super.leakedResources());
+        return ExternalCommands.args(namespaces(id), super.leakedResources());
     }
 }

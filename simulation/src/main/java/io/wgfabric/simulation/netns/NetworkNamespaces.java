@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.netns;
 
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,7 +14,7 @@ final class NetworkNamespaces {
 
     /** Returns the names of all network namespaces, including those that no test network owns. */
     static List<String> list() {
-        return Shell.runChecked("ip", "netns", "list")
+        return ExternalCommands.runChecked("ip", "netns", "list")
                 .out()
                 .lines()
                 .map(line -> line.strip().split(" ", 2)[0])
@@ -23,7 +23,7 @@ final class NetworkNamespaces {
     }
 
     static List<ProcessHandle> processes(String namespace) {
-        return Shell.run("ip", "netns", "pids", namespace)
+        return ExternalCommands.run("ip", "netns", "pids", namespace)
                 .out()
                 .lines()
                 .map(line -> ProcessHandle.of(Long.parseLong(line.strip())))
@@ -33,12 +33,12 @@ final class NetworkNamespaces {
 
     /** Creates a namespace with a private {@code /etc/hosts}, which {@code ip netns exec} bind-mounts. */
     static void add(String namespace) {
-        Shell.runChecked("ip", "netns", "add", namespace);
+        ExternalCommands.runChecked("ip", "netns", "add", namespace);
         TestFiles.write(CONFIG_DIRECTORY.resolve(namespace).resolve("hosts"), "127.0.0.1 localhost\n::1 localhost\n");
     }
 
     static void copyEtcEntry(String namespace, String name) {
-        Shell.runChecked(
+        ExternalCommands.runChecked(
                 "cp", "-a", "/etc/" + name, CONFIG_DIRECTORY.resolve(namespace).toString());
     }
 
@@ -57,7 +57,7 @@ final class NetworkNamespaces {
     static void remove(List<String> namespaces) {
         killProcesses(namespaces);
         for (String namespace : namespaces) {
-            Shell.run("ip", "netns", "del", namespace);
+            ExternalCommands.run("ip", "netns", "del", namespace);
             TestFiles.deleteRecursively(CONFIG_DIRECTORY.resolve(namespace));
         }
         // Succeeds only if the directory is empty.

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.simulation.machine.LabException;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -73,9 +73,9 @@ final class LabConsoleTest {
         LabReport report = new LabReport();
         LabConsole console = console(false, false);
         assertThrows(
-                LabException.class,
+                TestClusterException.class,
                 () -> report.runStep(console, "1 bootstrap", () -> {
-                    throw new LabException("m1 failed to start");
+                    throw new TestClusterException("m1 failed to start");
                 }));
         assertEquals(1, report.failureCount());
         assertTrue(output().contains("m1 failed to start"), output());

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates agents that receive netmap updates from the managers. Like {@code NetmapPublisher}, a manager signs a new
- * netmap when its content changes. Like {@code WatchStream}, it places the netmap in each stream's single slot. A keyed
+ * netmap when its content changes. Like {@code NetmapStream}, it places the netmap in each stream's single slot. A keyed
  * hash replaces the EdDSA signature, which would dominate the run time and guards against attacks that are not
  * simulated.
  */

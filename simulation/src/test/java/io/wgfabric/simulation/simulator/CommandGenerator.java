@@ -13,7 +13,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
-import io.wgfabric.api.node.ManagerServices;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
@@ -109,7 +109,7 @@ final class CommandGenerator {
                 null,
                 new NodeKeys(key(2 * number), key(2 * number + 1)),
                 ENDPOINTS,
-                role == Role.MGMT ? new ManagerServices("m:7443", "m:7800", FeatureLevels.LATEST, null) : null);
+                role == Role.MGMT ? new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null) : null);
         return new GeneratedCommand(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), join);
     }
 

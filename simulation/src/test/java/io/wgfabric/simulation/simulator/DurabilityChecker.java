@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.PersistentRaftState;
 import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
@@ -125,7 +125,7 @@ final class DurabilityChecker {
      * @param inFlight the effects of the interrupted step, if any
      * @return the durable state from now on
      */
-    DurabilityChecker verifyRestored(String member, PersistentState restored, @Nullable RaftEffects inFlight) {
+    DurabilityChecker verifyRestored(String member, PersistentRaftState restored, @Nullable RaftEffects inFlight) {
         DurabilityChecker expected = new DurabilityChecker(this);
         boolean matches = expected.matches(restored);
         if (inFlight != null && !matches) {
@@ -154,7 +154,7 @@ final class DurabilityChecker {
         return expected;
     }
 
-    private boolean matches(PersistentState restored) {
+    private boolean matches(PersistentRaftState restored) {
         // A snapshot is installed before its term is written, so the snapshot's term applies in between.
         boolean termLagsLog = term < terms[(int) lastIndex];
         if (restored.term() != (termLagsLog ? terms[(int) lastIndex] : term)

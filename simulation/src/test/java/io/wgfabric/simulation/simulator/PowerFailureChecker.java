@@ -6,7 +6,7 @@ import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.SnapshotStore;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
-import io.wgfabric.simulation.machine.Shell;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -33,7 +33,7 @@ public final class PowerFailureChecker implements Function<long[], String> {
         static LoopMount of(Path device, Path directory) throws IOException {
             Files.createDirectories(directory);
             // By default, the kernel would commit the journal every 5 s.
-            Shell.runChecked("mount", "-t", "ext4", "-o", "loop,commit=300", device.toString(), directory.toString());
+            ExternalCommands.runChecked("mount", "-t", "ext4", "-o", "loop,commit=300", device.toString(), directory.toString());
             return new LoopMount(directory);
         }
 
@@ -43,13 +43,13 @@ public final class PowerFailureChecker implements Function<long[], String> {
 
         @Override
         public void close() {
-            Shell.runChecked("umount", directory.toString());
+            ExternalCommands.runChecked("umount", directory.toString());
         }
     }
 
     /** Returns whether the current user can create and mount a file system image. */
     static boolean isSupported() {
-        return Shell.isInstalled("mkfs.ext4") && Shell.run("losetup", "--find").ok();
+        return ExternalCommands.isInstalled("mkfs.ext4") && ExternalCommands.run("losetup", "--find").ok();
     }
 
     /** Returns a description of the first acknowledged write that was lost, or an empty string if none was. */
@@ -71,7 +71,7 @@ public final class PowerFailureChecker implements Function<long[], String> {
         try (RandomAccessFile file = new RandomAccessFile(device.toFile(), "rw")) {
             file.setLength(DEVICE_BYTES);
         }
-        Shell.runChecked("mkfs.ext4", "-q", device.toString());
+        ExternalCommands.runChecked("mkfs.ext4", "-q", device.toString());
         try (LoopMount disk = LoopMount.of(device, directory.resolve("disk"));
                 WriteAheadLog wal = disk.open()) {
             wal.saveHardState(new RaftEffects.HardState(7, "b"));

@@ -37,7 +37,7 @@ class PowerFailureTest {
     })
     void powerFailureKillsMissingFsyncMutant(String name, String snippet, @TempDir Path directory) throws Exception {
         String file = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/wal/FileSystemDisk.java";
-        String failure = new Mutant(name, file, snippet, "", false, 0)
+        String failure = new SourceMutation(name, file, snippet, "", false, 0)
                 .run(Path.of("..").toAbsolutePath().normalize(), directory, PowerFailureChecker.class);
         System.getLogger(PowerFailureTest.class.getName()).log(System.Logger.Level.INFO, "{0}: {1}", name, failure);
         assertFalse(failure.isEmpty(), "mutant '" + name + "' survived");

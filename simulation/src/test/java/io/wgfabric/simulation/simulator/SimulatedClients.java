@@ -1,7 +1,7 @@
 package io.wgfabric.simulation.simulator;
 
 import io.wgfabric.jgroups.raft.RaftEntry;
-import io.wgfabric.jgroups.stack.PendingQuery;
+import io.wgfabric.jgroups.stack.PendingLeaderQuery;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -96,7 +96,7 @@ final class SimulatedClients {
         long minIndex = cluster.raftChecker().commitIndex();
         long minRevision = cluster.workload().acknowledgedRevision();
         CompletableFuture<Void> unused = process.requests()
-                .query(PendingQuery.Kind.READ, "", TIMEOUT)
+                .query(PendingLeaderQuery.Kind.READ, "", TIMEOUT)
                 .whenComplete((ignored, failure) -> {
                     if (failure == null) {
                         long applied = process.applier().appliedIndex();
@@ -121,7 +121,7 @@ final class SimulatedClients {
     }
 
     /** Requests a membership change. */
-    void changeMembership(SimulatedProcess process, PendingQuery.Kind kind, String memberId) {
+    void changeMembership(SimulatedProcess process, PendingLeaderQuery.Kind kind, String memberId) {
         CompletableFuture<Void> unused = process.requests()
                 .query(kind, memberId, TIMEOUT)
                 .whenComplete((ignored, failure) -> {

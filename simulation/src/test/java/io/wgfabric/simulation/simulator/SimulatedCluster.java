@@ -106,7 +106,7 @@ final class SimulatedCluster {
     SimulatedReplica newReplica(String member) {
         return profile.fullStack()
                 ? new FabricReplica(member, workload, raftChecker)
-                : new HashReplica(member, raftChecker);
+                : new HashOnlySimulatedReplica(member, raftChecker);
     }
 
     long now() {

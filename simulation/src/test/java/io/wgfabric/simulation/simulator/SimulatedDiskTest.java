@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.jgroups.raft.RaftEntry;
-import io.wgfabric.jgroups.wal.Disk;
+import io.wgfabric.jgroups.wal.RaftDisk;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,7 +27,7 @@ class SimulatedDiskTest {
         Set<String> patterns = new TreeSet<>();
         for (int seed = 0; seed < 500; seed++) {
             SimulatedDisk freshDisk = new SimulatedDisk("disk", new CrashTrigger(), new TraceHasher());
-            Disk.File file = freshDisk.create(FILE);
+            RaftDisk.File file = freshDisk.create(FILE);
             file.write(ByteBuffer.wrap(new byte[] {1}));
             file.force(true);
             freshDisk.sync();
@@ -48,7 +48,7 @@ class SimulatedDiskTest {
 
     @Test
     void retryAfterFailedForceDoesNotPersistData() throws IOException {
-        Disk.File file = disk.create(FILE);
+        RaftDisk.File file = disk.create(FILE);
         disk.sync();
         file.write(ByteBuffer.wrap(new byte[] {1, 2, 3}));
         disk.failAt(1);

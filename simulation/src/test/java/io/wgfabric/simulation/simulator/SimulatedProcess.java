@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.PersistentRaftState;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
@@ -8,10 +8,10 @@ import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.RaftMessage;
 import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
-import io.wgfabric.jgroups.stack.EffectRunner;
+import io.wgfabric.jgroups.stack.RaftEffectRunner;
 import io.wgfabric.jgroups.stack.FrameSender;
 import io.wgfabric.jgroups.stack.LogApplier;
-import io.wgfabric.jgroups.stack.PendingProposals;
+import io.wgfabric.jgroups.stack.RaftProposalTracker;
 import io.wgfabric.jgroups.stack.RaftFrame;
 import io.wgfabric.jgroups.stack.RaftMailbox;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
@@ -30,16 +30,16 @@ import org.jspecify.annotations.Nullable;
  * One incarnation of a member's process, from start to crash. It wires up the production classes as {@code Member}
  * does, but runs them on the simulator's single thread. {@link #step} must be kept consistent with {@code RaftLoop}.
  */
-final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
+final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender {
     private static final int MAILBOX_CAPACITY = 256;
 
     private final SimulatedRaftMember member;
     private final SimulatedCluster cluster;
     private final WriteAheadLog wal;
     private final RaftCore core;
-    private final EffectRunner runner;
+    private final RaftEffectRunner runner;
     private final RaftMailbox mailbox = new RaftMailbox(MAILBOX_CAPACITY);
-    private final PendingProposals requests;
+    private final RaftProposalTracker requests;
     private final LogApplier applier;
     private final SimulatedReplica replica;
     private final SimulatedManagerClock clock;
@@ -52,7 +52,7 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
     /** Whether the member became leader in this step and the Raft safety checker has not been notified yet. */
     private boolean justElected;
 
-    private PendingProposals.@Nullable Leadership leadership;
+    private RaftProposalTracker.@Nullable Leadership leadership;
     private int sentCount;
 
     SimulatedProcess(SimulatedRaftMember member, SimulatedCluster cluster, long seed) throws IOException {
@@ -65,12 +65,12 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
             wal.append(List.of(RaftEntry.configuration(1, 1, cluster.initialVoters())), 1);
             wal.saveHardState(new RaftEffects.HardState(1, null));
         }
-        PersistentState restored = wal.persistentState();
+        PersistentRaftState restored = wal.persistentState();
         member.verifyRestored(restored);
         core = new RaftCore(member.id(), cluster.profile().settings(), random::nextLong, restored);
         replica = cluster.newReplica(member.id());
         clock = new SimulatedManagerClock(cluster, member, this);
-        requests = new PendingProposals(
+        requests = new RaftProposalTracker(
                 member.id(),
                 random.nextLong() | 1,
                 cluster.profile().maxPending(),
@@ -89,7 +89,7 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
                 core::isSendingSnapshot,
                 member::nanos,
                 SimulatedProcess::fail);
-        runner = new EffectRunner(wal, cluster.profile().chunkBytes(), this);
+        runner = new RaftEffectRunner(wal, cluster.profile().chunkBytes(), this);
         applier.restore();
         replay();
     }
@@ -125,7 +125,7 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
         return core;
     }
 
-    PendingProposals requests() {
+    RaftProposalTracker requests() {
         return requests;
     }
 
@@ -333,7 +333,7 @@ final class SimulatedProcess implements EffectRunner.Callbacks, FrameSender {
 
     @Override
     public void onStateChanged() {
-        PendingProposals.Leadership current = new PendingProposals.Leadership(core.term(), core.leader());
+        RaftProposalTracker.Leadership current = new RaftProposalTracker.Leadership(core.term(), core.leader());
         if (!current.equals(leadership)) {
             leadership = current;
             requests.onLeadershipChanged(current);

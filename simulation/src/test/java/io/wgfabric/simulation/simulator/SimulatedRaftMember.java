@@ -1,6 +1,6 @@
 package io.wgfabric.simulation.simulator;
 
-import io.wgfabric.jgroups.raft.PersistentState;
+import io.wgfabric.jgroups.raft.PersistentRaftState;
 import io.wgfabric.jgroups.raft.RaftEffects;
 import java.io.IOException;
 import java.time.Duration;
@@ -152,7 +152,7 @@ final class SimulatedRaftMember {
     }
 
     /** Checks the recovered state against the acknowledged state. The first start is accepted as the baseline. */
-    void verifyRestored(PersistentState restored) {
+    void verifyRestored(PersistentRaftState restored) {
         if (wasStarted) {
             durable = durable.verifyRestored(id, restored, inFlightEffects);
         } else {

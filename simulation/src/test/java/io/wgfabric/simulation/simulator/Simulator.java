@@ -33,7 +33,7 @@ public final class Simulator {
         int steps = 0;
         try {
             cluster = new SimulatedCluster(scenario);
-            ActionExecutor executor = new ActionExecutor(cluster);
+            SimulationActionExecutor executor = new SimulationActionExecutor(cluster);
             for (SimulationAction action : scenario.actions()) {
                 steps++;
                 executor.execute(action);

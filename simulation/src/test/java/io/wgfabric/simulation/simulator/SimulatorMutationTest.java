@@ -23,7 +23,7 @@ class SimulatorMutationTest {
 
     @ParameterizedTest
     @MethodSource("mutants")
-    void simulatorKillsMutant(Mutant mutant, @TempDir Path directory) throws Exception {
+    void simulatorKillsMutant(SourceMutation mutant, @TempDir Path directory) throws Exception {
         String failure = mutant.run(Path.of("..").toAbsolutePath().normalize(), directory);
         System.getLogger(SimulatorMutationTest.class.getName())
                 .log(System.Logger.Level.INFO, "{0}: {1}", mutant.name(), failure);
@@ -34,11 +34,11 @@ class SimulatorMutationTest {
                 "seed " + seed + " also fails without the mutation");
     }
 
-    static Stream<Mutant> mutants() {
+    static Stream<SourceMutation> mutants() {
         return Stream.of(
                 raftMutant(
                         "vote is not persisted",
-                        STACK + "EffectRunner.java",
+                        STACK + "RaftEffectRunner.java",
                         "            wal.saveHardState(state);\n",
                         "",
                         200),
@@ -155,7 +155,7 @@ class SimulatorMutationTest {
                         1000),
                 raftMutant(
                         "response from before a restart completes a new read",
-                        STACK + "PendingProposals.java",
+                        STACK + "RaftProposalTracker.java",
                         "long initialId = origin >>> INITIAL_ID_SHIFT;",
                         "long initialId = 0;",
                         600),
@@ -173,7 +173,7 @@ class SimulatorMutationTest {
                         1000),
                 raftMutant(
                         "recovery treats an unsynced write as torn only if part of it is missing",
-                        WAL + "SegmentFormat.java",
+                        WAL + "LogSegmentFormat.java",
                         "version(file) != VERSION_WITHOUT_MARKERS || isIncomplete(file, offset)",
                         "isIncomplete(file, offset)",
                         1000),
@@ -185,7 +185,7 @@ class SimulatorMutationTest {
                         1000),
                 raftMutant(
                         "frame checksum is not verified",
-                        WAL + "SegmentFormat.java",
+                        WAL + "LogSegmentFormat.java",
                         "crc == DurableFiles.crc(file, offset + HEADER_BYTES, length) ? HEADER_BYTES + length : 0;",
                         "crc == 0 ? 0 : HEADER_BYTES + length;",
                         400),
@@ -210,11 +210,11 @@ class SimulatorMutationTest {
                         60));
     }
 
-    private static Mutant raftMutant(String name, String file, String snippet, String replacement, int maxSeeds) {
-        return new Mutant(name, file, snippet, replacement, false, maxSeeds);
+    private static SourceMutation raftMutant(String name, String file, String snippet, String replacement, int maxSeeds) {
+        return new SourceMutation(name, file, snippet, replacement, false, maxSeeds);
     }
 
-    private static Mutant fullStackMutant(String name, String file, String snippet, String replacement, int maxSeeds) {
-        return new Mutant(name, file, snippet, replacement, true, maxSeeds);
+    private static SourceMutation fullStackMutant(String name, String file, String snippet, String replacement, int maxSeeds) {
+        return new SourceMutation(name, file, snippet, replacement, true, maxSeeds);
     }
 }

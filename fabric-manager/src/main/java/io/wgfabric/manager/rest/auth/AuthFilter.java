@@ -16,8 +16,8 @@ import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
-import io.wgfabric.manager.rest.routing.Caller;
-import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -77,7 +77,7 @@ public final class AuthFilter {
     private final RateLimiter nodeLimiter = new RateLimiter(System::nanoTime, NODE_BURST, NODE_PER_SECOND);
     private final RateLimiter operatorLimiter =
             new RateLimiter(System::nanoTime, OPERATOR_WRITE_BURST, OPERATOR_WRITES_PER_SECOND);
-    private final SessionStore sessions;
+    private final WebUiSessionStore sessions;
     private final OidcAuthenticator oidc;
     private final Map<X509Certificate, NodeIdentity> verified;
 
@@ -89,7 +89,7 @@ public final class AuthFilter {
             ClusterTrustManager trust,
             RejectionAggregator rejections,
             RateLimiter anonymousLimiter,
-            SessionStore sessions,
+            WebUiSessionStore sessions,
             OidcAuthenticator oidc,
             InstantSource clock) {
         this.fabric = fabric;
@@ -115,24 +115,24 @@ public final class AuthFilter {
      * @param chain the client's certificate chain, leaf first; TLS has proved possession of the key
      * @param authorization the {@code Authorization} header
      * @param session the session cookie, used only if no credential is presented
-     * @param skipRateLimit whether {@link #rateLimitAnonymous(Caller)} does not apply to this request or is called
+     * @param skipRateLimit whether {@link #rateLimitAnonymous(ApiCaller)} does not apply to this request or is called
      *     later
-     * @throws ProblemException if an anonymous caller or a node exceeds its rate limit
+     * @throws ProblemDetailsException if an anonymous caller or a node exceeds its rate limit
      */
-    public Caller authenticate(
+    public ApiCaller authenticate(
             X509Certificate @Nullable [] chain,
             @Nullable String authorization,
             @Nullable String session,
             String remote,
             boolean skipRateLimit) {
-        Caller caller = resolveCaller(chain, authorization, session, remote);
+        ApiCaller caller = resolveCaller(chain, authorization, session, remote);
         if (!skipRateLimit) {
             rateLimitAnonymous(caller);
         }
-        if (caller instanceof Caller.Member member
+        if (caller instanceof ApiCaller.Member member
                 && !member.node().isManager()
                 && !nodeLimiter.tryAcquire(member.node().id().text())) {
-            throw new ProblemException(429, ProblemType.RATE_LIMITED, "too many requests from this node; retry later");
+            throw new ProblemDetailsException(429, ProblemType.RATE_LIMITED, "too many requests from this node; retry later");
         }
         return caller;
     }
@@ -141,16 +141,16 @@ public final class AuthFilter {
      * Returns the executor on which to authenticate a request. Requests that may block on the identity provider use a
      * dedicated pool.
      *
-     * @throws ProblemException if the source exceeds its rate limit; an ID token is counted before it is verified
+     * @throws ProblemDetailsException if the source exceeds its rate limit; an ID token is counted before it is verified
      */
     public Executor executorFor(@Nullable String authorization, @Nullable String session, String remote) {
         if (authorization != null && authorization.startsWith(ID_TOKEN_PREFIX)) {
-            rateLimitAnonymous(new Caller.Anonymous(truncate(remote), null));
+            rateLimitAnonymous(new ApiCaller.Anonymous(truncate(remote), null));
             return oidc.executor();
         }
         return session != null
                         && sessions.find(session)
-                                .filter(SessionStore.SessionOwner::mayBlock)
+                                .filter(WebUiSessionStore.SessionOwner::mayBlock)
                                 .isPresent()
                 ? oidc.executor()
                 : Runnable::run;
@@ -163,28 +163,28 @@ public final class AuthFilter {
     /**
      * Enforces the rate limit on unauthenticated requests.
      *
-     * @throws ProblemException if the caller's address has sent too many unauthenticated requests
+     * @throws ProblemDetailsException if the caller's address has sent too many unauthenticated requests
      */
-    public void rateLimitAnonymous(Caller caller) {
+    public void rateLimitAnonymous(ApiCaller caller) {
         if (!isAuthenticated(caller) && !anonymousLimiter.tryAcquire(caller.remoteAddress())) {
             rejections.record("any", Reason.TOO_MANY_REQUESTS, caller.remoteAddress());
-            throw new ProblemException(
+            throw new ProblemDetailsException(
                     429, ProblemType.RATE_LIMITED, "too many unauthenticated requests from your address; retry later");
         }
     }
 
-    private static boolean isAuthenticated(Caller caller) {
+    private static boolean isAuthenticated(ApiCaller caller) {
         return caller.id() != null;
     }
 
     /** Returns the ID of the member that this certificate chain authenticates, if any. */
     public Optional<String> memberId(X509Certificate[] chain) {
-        return resolveCaller(chain, null, null, "") instanceof Caller.Member member
+        return resolveCaller(chain, null, null, "") instanceof ApiCaller.Member member
                 ? Optional.of(member.node().id().text())
                 : Optional.empty();
     }
 
-    private Caller resolveCaller(
+    private ApiCaller resolveCaller(
             X509Certificate @Nullable [] chain,
             @Nullable String authorization,
             @Nullable String session,
@@ -197,29 +197,29 @@ public final class AuthFilter {
         if (authorization != null && authorization.startsWith(BEARER_PREFIX)) {
             return OperatorCredential.parse(authorization.substring(BEARER_PREFIX.length()))
                     .flatMap(credential -> view.operator(credential.id()).filter(credential::authenticates))
-                    .<Caller>map(operator -> new Caller.OperatorUser(operator, remoteAddress))
-                    .orElse(new Caller.Anonymous(remoteAddress, "operator credential is unknown, or it was revoked"));
+                    .<ApiCaller>map(operator -> new ApiCaller.OperatorUser(operator, remoteAddress))
+                    .orElse(new ApiCaller.Anonymous(remoteAddress, "operator credential is unknown, or it was revoked"));
         }
         if (session != null) {
-            Caller caller = sessions.find(session)
+            ApiCaller caller = sessions.find(session)
                     .map(owner -> owner.toCaller(remoteAddress))
-                    .orElse(new Caller.Anonymous(remoteAddress, "session has expired; sign in again"));
-            if (caller instanceof Caller.Anonymous) {
+                    .orElse(new ApiCaller.Anonymous(remoteAddress, "session has expired; sign in again"));
+            if (caller instanceof ApiCaller.Anonymous) {
                 sessions.close(session);
             }
             return caller;
         }
         if (chain == null || chain.length == 0) {
-            return new Caller.Anonymous(remoteAddress, null);
+            return new ApiCaller.Anonymous(remoteAddress, null);
         }
         try {
             return authenticateCertificate(chain, view, remoteAddress);
         } catch (CertificateException e) {
-            return new Caller.Anonymous(remoteAddress, e.getMessage());
+            return new ApiCaller.Anonymous(remoteAddress, e.getMessage());
         }
     }
 
-    private Caller authenticateCertificate(X509Certificate[] chain, FabricView view, String remoteAddress)
+    private ApiCaller authenticateCertificate(X509Certificate[] chain, FabricView view, String remoteAddress)
             throws CertificateException {
         X509Certificate certificate = chain[0];
         NodeIdentity identity = verifyIdentity(chain);
@@ -227,7 +227,7 @@ public final class AuthFilter {
         if (node == null) {
             String cause =
                     view.removedNode(identity.node()).map(RemovedNode::cause).orElse(null);
-            return new Caller.RemovedMember(identity.node(), cause, view.stateVersion(), remoteAddress);
+            return new ApiCaller.RemovedMember(identity.node(), cause, view.stateVersion(), remoteAddress);
         }
         if (node.role() != identity.role()) {
             throw new CertificateException("certificate role does not match the node's role");
@@ -236,11 +236,11 @@ public final class AuthFilter {
         Instant now = clock.instant();
         if (now.isAfter(expires)
                 && !now.isAfter(CertificateRenewalPolicy.renewableUntil(certificate, readmittedAt(node)))) {
-            return new Caller.ExpiredMember(node, "expired at " + expires, view.stateVersion(), remoteAddress);
+            return new ApiCaller.ExpiredMember(node, "expired at " + expires, view.stateVersion(), remoteAddress);
         }
         if (CertificateRenewalPolicy.isNotYetValid(certificate, now)) {
             Instant notBefore = certificate.getNotBefore().toInstant();
-            return new Caller.ExpiredMember(
+            return new ApiCaller.ExpiredMember(
                     node, "is not valid until " + notBefore, view.stateVersion(), remoteAddress);
         }
         if (now.isAfter(expires)) {
@@ -248,7 +248,7 @@ public final class AuthFilter {
                     + ", too long ago to be renewed; an operator must run: fabric node readmit " + node.name());
         }
         trust.requireValid(certificate);
-        return new Caller.Member(node, view.stateVersion(), remoteAddress);
+        return new ApiCaller.Member(node, view.stateVersion(), remoteAddress);
     }
 
     /** Returns when an operator last readmitted the node, or {@link Instant#EPOCH} if that never happened. */
@@ -260,32 +260,32 @@ public final class AuthFilter {
      * Checks that the caller may use a route, and records a rejection otherwise.
      *
      * @param route a fixed name for the audit log
-     * @throws ProblemException if the caller is not allowed
+     * @throws ProblemDetailsException if the caller is not allowed
      */
-    public void authorize(Set<AccessRequirement> allowed, Caller caller, @Nullable String pathNode, String route) {
+    public void authorize(Set<AccessRequirement> allowed, ApiCaller caller, @Nullable String pathNode, String route) {
         try {
             AccessRequirement.check(allowed, caller, pathNode);
-        } catch (ProblemException e) {
+        } catch (ProblemDetailsException e) {
             recordRejection(caller, route);
             throw e;
         }
     }
 
     /** Counts a rejected request for the audit log. */
-    public void recordRejection(Caller caller, String route) {
+    public void recordRejection(ApiCaller caller, String route) {
         rejections.record(route, Reason.NOT_ALLOWED, caller.remoteAddress());
     }
 
     /**
      * Enforces the rate limit on write requests.
      *
-     * @throws ProblemException if a non-admin operator exceeds the write rate limit
+     * @throws ProblemDetailsException if a non-admin operator exceeds the write rate limit
      */
-    public void rateLimitWrite(Caller caller) {
-        if (caller instanceof Caller.ApiUser user
+    public void rateLimitWrite(ApiCaller caller) {
+        if (caller instanceof ApiCaller.ApiUser user
                 && user.access() != Operator.AccessLevel.ADMIN
                 && !operatorLimiter.tryAcquire(user.id())) {
-            throw new ProblemException(
+            throw new ProblemDetailsException(
                     429,
                     ProblemType.RATE_LIMITED,
                     "too many changes by this operator; retry later or use an admin credential");
@@ -295,12 +295,12 @@ public final class AuthFilter {
     /**
      * Checks that a browser request comes from this manager's web UI.
      *
-     * @throws ProblemException if the request may be a cross-site request forgery
+     * @throws ProblemDetailsException if the request may be a cross-site request forgery
      */
-    public void requireSameOrigin(RestExchange exchange, Caller caller, String route) {
+    public void requireSameOrigin(RestExchange exchange, ApiCaller caller, String route) {
         try {
             CsrfGuard.requireSameOrigin(exchange);
-        } catch (ProblemException e) {
+        } catch (ProblemDetailsException e) {
             recordRejection(caller, route);
             throw e;
         }

@@ -1,7 +1,7 @@
 package io.wgfabric.manager.rest.auth;
 
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +25,7 @@ public final class CsrfGuard {
     /**
      * Checks that a browser request comes from this manager's web UI.
      *
-     * @throws ProblemException if the request may be a cross-site request forgery
+     * @throws ProblemDetailsException if the request may be a cross-site request forgery
      */
     static void requireSameOrigin(RestExchange exchange) {
         if (!isSameOrigin(
@@ -34,7 +34,7 @@ public final class CsrfGuard {
                 exchange.header("Sec-Fetch-Site"),
                 exchange.header("Origin"),
                 origin(exchange))) {
-            throw new ProblemException(
+            throw new ProblemDetailsException(
                     403,
                     ProblemType.CROSS_SITE,
                     "session cookies are accepted only from this manager's"

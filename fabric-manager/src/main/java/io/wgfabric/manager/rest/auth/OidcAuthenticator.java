@@ -7,8 +7,8 @@ import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.oidc.OpenIdClient;
 import io.wgfabric.manager.oidc.SignInRejectedException;
-import io.wgfabric.manager.rest.routing.Caller;
-import io.wgfabric.manager.rest.routing.ProblemException;
+import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Instant;
@@ -51,7 +51,7 @@ public final class OidcAuthenticator implements AutoCloseable {
                     return thread;
                 },
                 (task, pool) -> {
-                    throw new ProblemException(
+                    throw new ProblemDetailsException(
                             503,
                             ProblemType.OVERLOADED,
                             "too many requests are waiting for the identity provider; retry later");
@@ -82,18 +82,18 @@ public final class OidcAuthenticator implements AutoCloseable {
     }
 
     /** Authenticates a caller that presents an ID token as its credential. */
-    Caller authenticate(String idToken, String remoteAddress) {
+    ApiCaller authenticate(String idToken, String remoteAddress) {
         try {
             IdentityProvider provider = requireProvider();
             return toCaller(provider, client(provider).verify(idToken, null, provider.groupsClaim()), remoteAddress);
         } catch (SignInRejectedException e) {
-            return new Caller.Anonymous(remoteAddress, e.getMessage());
+            return new ApiCaller.Anonymous(remoteAddress, e.getMessage());
         } catch (IOException e) {
             throw toProblem(e);
         }
     }
 
-    private Caller.OidcUser toCaller(IdentityProvider provider, OpenIdClient.Claims claims, String remoteAddress)
+    private ApiCaller.OidcUser toCaller(IdentityProvider provider, OpenIdClient.Claims claims, String remoteAddress)
             throws SignInRejectedException {
         if (isExpired(provider, claims)) {
             throw new SignInRejectedException("ID token of " + claims.name() + " has expired");
@@ -103,7 +103,7 @@ public final class OidcAuthenticator implements AutoCloseable {
                         () -> new SignInRejectedException(
                                 claims.name()
                                         + " is in no group that has a role in this cluster; contact the identity provider's administrator"));
-        return new Caller.OidcUser(claims.subject(), claims.name(), access, remoteAddress);
+        return new ApiCaller.OidcUser(claims.subject(), claims.name(), access, remoteAddress);
     }
 
     private boolean isExpired(IdentityProvider provider, OpenIdClient.Claims claims) {
@@ -125,9 +125,9 @@ public final class OidcAuthenticator implements AutoCloseable {
     /**
      * Completes a sign-in attempt with the authorization code that the browser received.
      *
-     * @throws ProblemException if the provider rejects the code or fails, or if the user has no role
+     * @throws ProblemDetailsException if the provider rejects the code or fails, or if the user has no role
      */
-    public SessionStore.SessionOwner redeem(OpenIdClient.SignInAttempt attempt, String code) {
+    public WebUiSessionStore.SessionOwner redeem(OpenIdClient.SignInAttempt attempt, String code) {
         try {
             IdentityProvider provider = requireProvider();
             OpenIdClient client = client(provider);
@@ -139,15 +139,15 @@ public final class OidcAuthenticator implements AutoCloseable {
         }
     }
 
-    private static ProblemException toProblem(IOException e) {
+    private static ProblemDetailsException toProblem(IOException e) {
         return e instanceof SignInRejectedException
-                ? new ProblemException(401, ProblemType.UNAUTHENTICATED, String.valueOf(e.getMessage()))
-                : new ProblemException(
+                ? new ProblemDetailsException(401, ProblemType.UNAUTHENTICATED, String.valueOf(e.getMessage()))
+                : new ProblemDetailsException(
                         424, ProblemType.PROVIDER_FAILED, e.getMessage() + "; use an operator credential file instead");
     }
 
     /** An OIDC user with a web UI session. The refresh token is held only in this manager's memory. */
-    private final class OidcSessionOwner implements SessionStore.SessionOwner {
+    private final class OidcSessionOwner implements WebUiSessionStore.SessionOwner {
         private final String id;
         private final IdentityProvider originalProvider;
         private OpenIdClient.Claims claims;
@@ -179,7 +179,7 @@ public final class OidcAuthenticator implements AutoCloseable {
          * the provider may accept each refresh token only once.
          */
         @Override
-        public synchronized Caller toCaller(String remoteAddress) {
+        public synchronized ApiCaller toCaller(String remoteAddress) {
             try {
                 IdentityProvider provider = requireProvider();
                 if (!provider.issuer().equals(originalProvider.issuer())
@@ -196,7 +196,7 @@ public final class OidcAuthenticator implements AutoCloseable {
                 }
                 return OidcAuthenticator.this.toCaller(provider, claims, remoteAddress);
             } catch (SignInRejectedException e) {
-                return new Caller.Anonymous(remoteAddress, e.getMessage());
+                return new ApiCaller.Anonymous(remoteAddress, e.getMessage());
             } catch (IOException e) {
                 throw toProblem(e);
             }

@@ -9,7 +9,7 @@ import static io.wgfabric.manager.rest.routing.AccessRequirement.VIEWER;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
 import io.wgfabric.manager.rest.routing.ApiRoute;
-import io.wgfabric.manager.rest.routing.Problem;
+import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Generates the OpenAPI 3.1.1 document of the REST API, solely from the {@code RouteTable}. */
+/** Generates the OpenAPI 3.1.1 document of the REST API, solely from the {@code RestRouteTable}. */
 public final class OpenApiGenerator {
     public static final String PATH = "/openapi.json";
 
@@ -81,7 +81,7 @@ public final class OpenApiGenerator {
 
     /** Adds the schema of error responses (RFC 9457), listing all problem types as an enum. */
     private void addProblemSchema() {
-        schemas.of(Problem.class, false);
+        schemas.of(ProblemDetails.class, false);
         ObjectNode problem = schemas.components().get("Problem");
         if (problem == null) {
             throw new IllegalStateException("schema for Problem was not generated");
@@ -89,7 +89,7 @@ public final class OpenApiGenerator {
         ArrayNode types = problem.withObjectProperty("properties")
                 .withObjectProperty("type")
                 .putArray("enum");
-        Problem.slugs().forEach(slug -> types.add(Problem.PREFIX + slug));
+        ProblemDetails.slugs().forEach(slug -> types.add(ProblemDetails.PREFIX + slug));
     }
 
     private ObjectNode operation(ApiRoute route) {
@@ -186,7 +186,7 @@ public final class OpenApiGenerator {
                     .putObject(String.valueOf(status))
                     .put("description", describeStatus(status))
                     .putObject("content")
-                    .putObject(Problem.MEDIA_TYPE)
+                    .putObject(ProblemDetails.MEDIA_TYPE)
                     .putObject("schema")
                     .put("$ref", "#/components/schemas/Problem");
         }

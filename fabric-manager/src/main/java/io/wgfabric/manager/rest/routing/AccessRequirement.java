@@ -5,10 +5,10 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.rest.routing.Caller.ApiUser;
-import io.wgfabric.manager.rest.routing.Caller.ExpiredMember;
-import io.wgfabric.manager.rest.routing.Caller.Member;
-import io.wgfabric.manager.rest.routing.Caller.RemovedMember;
+import io.wgfabric.manager.rest.routing.ApiCaller.ApiUser;
+import io.wgfabric.manager.rest.routing.ApiCaller.ExpiredMember;
+import io.wgfabric.manager.rest.routing.ApiCaller.Member;
+import io.wgfabric.manager.rest.routing.ApiCaller.RemovedMember;
 import java.net.InetAddress;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +46,7 @@ public enum AccessRequirement {
      *
      * @param pathNode the node ID or name in the request path, or null
      */
-    private boolean allows(Caller caller, @Nullable String pathNode) {
+    private boolean allows(ApiCaller caller, @Nullable String pathNode) {
         return switch (this) {
             case ANYONE -> true;
             case NODE -> caller instanceof Member member && member.node().isActive();
@@ -90,24 +90,24 @@ public enum AccessRequirement {
     /**
      * Checks that the caller meets at least one of the requirements.
      *
-     * @throws ProblemException if the caller meets none of the requirements
+     * @throws ProblemDetailsException if the caller meets none of the requirements
      */
-    public static void check(Set<AccessRequirement> allowed, Caller caller, @Nullable String pathNode) {
+    public static void check(Set<AccessRequirement> allowed, ApiCaller caller, @Nullable String pathNode) {
         if (allowed.stream().noneMatch(requirement -> requirement.allows(caller, pathNode))) {
-            throw new ProblemException(rejection(caller));
+            throw new ProblemDetailsException(rejection(caller));
         }
     }
 
-    private static Problem rejection(Caller caller) {
-        if (caller instanceof Caller.Anonymous anonymous) {
-            return Problem.of(
+    private static ProblemDetails rejection(ApiCaller caller) {
+        if (caller instanceof ApiCaller.Anonymous anonymous) {
+            return ProblemDetails.of(
                     401,
                     ProblemType.UNAUTHENTICATED,
                     (anonymous.reason() == null ? "" : anonymous.reason() + "; ")
                             + "authenticate with a node certificate from this cluster or an operator credential");
         }
         if (caller instanceof ExpiredMember expired && !expired.node().isQuarantined()) {
-            return Problem.of(
+            return ProblemDetails.of(
                     401,
                     ProblemType.CERTIFICATE_EXPIRED,
                     "the certificate of node " + expired.node().name() + " " + expired.reason()
@@ -117,7 +117,7 @@ public enum AccessRequirement {
             return quarantined(expired.node(), expired.asOf());
         }
         if (caller instanceof RemovedMember removed) {
-            return Problem.asOf(
+            return ProblemDetails.asOf(
                     removed.asOf(),
                     403,
                     ProblemType.NODE_REMOVED,
@@ -126,16 +126,16 @@ public enum AccessRequirement {
                             + "; join again with a new token");
         }
         if (caller instanceof Member member && member.node().isPending()) {
-            return Problem.asOf(member.asOf(), 403, ProblemType.NODE_PENDING, pendingMessage(member.node()));
+            return ProblemDetails.asOf(member.asOf(), 403, ProblemType.NODE_PENDING, pendingMessage(member.node()));
         }
         if (caller instanceof Member member && !member.node().isActive()) {
             return quarantined(member.node(), member.asOf());
         }
-        return Problem.of(403, Reason.NOT_ALLOWED, "permission denied; use a credential that allows this operation");
+        return ProblemDetails.of(403, Reason.NOT_ALLOWED, "permission denied; use a credential that allows this operation");
     }
 
-    private static Problem quarantined(Node node, StateVersion asOf) {
-        return Problem.asOf(
+    private static ProblemDetails quarantined(Node node, StateVersion asOf) {
+        return ProblemDetails.asOf(
                 asOf,
                 403,
                 ProblemType.NODE_QUARANTINED,

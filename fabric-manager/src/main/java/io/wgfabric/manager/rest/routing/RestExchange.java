@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class RestExchange {
     private final RestRequest request;
     private final Map<String, String> pathParams;
-    private final Caller caller;
+    private final ApiCaller caller;
     private final Map<String, String> headers;
     private int status = 200;
     private byte[] body = new byte[0];
@@ -29,7 +29,7 @@ public final class RestExchange {
      * @param headers the response headers, which are also sent with an error response
      */
     public RestExchange(
-            RestRequest request, Map<String, String> pathParams, Caller caller, Map<String, String> headers) {
+            RestRequest request, Map<String, String> pathParams, ApiCaller caller, Map<String, String> headers) {
         this.headers = headers;
         this.request = request;
         this.pathParams = pathParams;
@@ -40,7 +40,7 @@ public final class RestExchange {
         return request;
     }
 
-    public Caller caller() {
+    public ApiCaller caller() {
         return caller;
     }
 
@@ -77,7 +77,7 @@ public final class RestExchange {
         try {
             return URLDecoder.decode(escaped, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            throw RouteSupport.invalid(
+            throw RestEndpointHelper.invalid(
                     "invalid percent-encoding in path or query: % must be followed by two hexadecimal digits");
         }
     }

@@ -1,0 +1,287 @@
+package io.wgfabric.agent.client;
+
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.core.codec.JsonRecordCodec;
+import io.wgfabric.core.netmap.SignedNetmapDelta;
+import io.wgfabric.core.netmap.SignedNetmap;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+
+/**
+ * Streams netmap updates from one manager and fails over to another when the stream goes silent. The stream is
+ * line-delimited, runs over HTTP/2, and carries keepalives between updates. Runs on its own thread until closed.
+ */
+public final class NetmapStreamClient implements AutoCloseable {
+    /** How long the stream may be silent before the manager is considered dead. Managers send a keepalive every 2 s. */
+    static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
+
+    /** The prefix of a keepalive line. Most lines are keepalives and need no parsing. */
+    private static final String KEEPALIVE_PREFIX = "{\"ping\":";
+
+    public static final Duration MIN_BACKOFF = Duration.ofMillis(100);
+    public static final Duration MAX_BACKOFF = Duration.ofSeconds(3);
+
+    /**
+     * The maximum reconnect delay while this node is quarantined. Every request is then rejected, and a slower recovery
+     * is acceptable.
+     */
+    static final Duration MAX_QUARANTINE_BACKOFF = Duration.ofSeconds(30);
+
+    private static final Logger LOGGER = System.getLogger(NetmapStreamClient.class.getName());
+
+    /** Receives the events of the netmap stream. Called on the watch thread. */
+    public interface Listener {
+        /**
+         * Returns the query string that describes the node's current netmap, so that only newer changes are sent. May
+         * be empty.
+         */
+        String query();
+
+        /** Called when a stream has been opened. */
+        void onOpen();
+
+        /**
+         * Called with a full netmap that has not been verified yet.
+         *
+         * @return true to continue the stream, false to open a new one
+         */
+        boolean onNetmap(SignedNetmap signed);
+
+        /** Called with a raw delta line that has not been verified yet. Returns whether to continue the stream. */
+        boolean onDelta(String line);
+
+        /** Called when this node is awaiting approval. The stream stays open and reports the approval. */
+        void onPending(String message);
+
+        /**
+         * Called when a manager rejects this node, for example because it is not an active member.
+         *
+         * @param asOf the state version on which the manager based its decision
+         * @return whether every manager will reject the node until it is readmitted
+         */
+        boolean onRejected(String slug, String message, StateVersion asOf);
+    }
+
+    /** A message on the netmap stream other than a netmap delta. */
+    record WatchEvent(
+            @Nullable String netmap,
+            @Nullable List<String> deltas,
+            @Nullable String pending,
+            @Nullable Long ping,
+            @Nullable String gone,
+            @Nullable Long epoch,
+            @Nullable Long revision) {
+        StateVersion asOf() {
+            Long epochValue = epoch;
+            Long revisionValue = revision;
+            return epochValue == null || revisionValue == null
+                    ? StateVersion.NONE
+                    : new StateVersion(epochValue, new Revision(revisionValue));
+        }
+    }
+
+    private final ControlClient client;
+    private final Listener listener;
+    private final Thread reader;
+    private final Thread watchdog;
+    private volatile boolean closed;
+    private volatile long lastLineNanos;
+    private volatile @Nullable InputStream activeStream;
+    private final AtomicLong streamCount = new AtomicLong();
+
+    /**
+     * Whether the reader thread is waiting for a stream to open. It may be interrupted only then. Guarded by
+     * {@code this}.
+     */
+    private boolean connecting;
+
+    public NetmapStreamClient(ControlClient client, Listener listener) {
+        this.client = client;
+        this.listener = listener;
+        reader = daemon("fabric-watch", this::run);
+        watchdog = daemon("fabric-watchdog", this::runWatchdog);
+    }
+
+    private static Thread daemon(String name, Runnable task) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    public void start() {
+        reader.start();
+        watchdog.start();
+    }
+
+    /** Returns the number of streams opened so far, including reconnects. */
+    public long streamCount() {
+        return streamCount.get();
+    }
+
+    /** Returns the sequence number of the open stream, starting at 1, or 0 if none is open. */
+    public long currentStream() {
+        return activeStream == null ? 0 : streamCount.get();
+    }
+
+    private void run() {
+        Duration backoff = MIN_BACKOFF;
+        while (!closed) {
+            Duration maxBackoff = MAX_BACKOFF;
+            try (InputStream stream = connect("/v1/watch" + listener.query())) {
+                lastLineNanos = System.nanoTime();
+                activeStream = stream;
+                streamCount.incrementAndGet();
+                listener.onOpen();
+                Duration previousBackoff = backoff;
+                backoff = MIN_BACKOFF;
+                if (!read(stream)) {
+                    backoff = previousBackoff;
+                }
+            } catch (ControlException e) {
+                if (e.isRejection()) {
+                    boolean quarantined = listener.onRejected(e.slug(), String.valueOf(e.getMessage()), e.asOf());
+                    maxBackoff = quarantined ? MAX_QUARANTINE_BACKOFF : MAX_BACKOFF;
+                } else {
+                    LOGGER.log(Level.DEBUG, "Cannot open a watch stream to any manager: {0}", e.getMessage());
+                }
+            } catch (IOException | RuntimeException e) {
+                // The node gets no updates without a watch, so reconnect regardless of what this manager sent.
+                LOGGER.log(Level.DEBUG, "Watch stream failed: {0}", e.getMessage());
+            } finally {
+                activeStream = null;
+            }
+            // Add jitter, so that the agents of a failed manager do not all reconnect at once.
+            LockSupport.parkNanos(
+                    backoff.toNanos() / 2 + ThreadLocalRandom.current().nextLong(backoff.toNanos()));
+            backoff = nextBackoff(backoff, maxBackoff);
+        }
+    }
+
+    private InputStream connect(String path) {
+        synchronized (this) {
+            connecting = true;
+        }
+        try {
+            return client.openStream(path);
+        } finally {
+            synchronized (this) {
+                connecting = false;
+                // Clear a late interrupt, which would close the next file channel that the listener writes to.
+                var unused = Thread.interrupted();
+            }
+        }
+    }
+
+    public static Duration nextBackoff(Duration backoff, Duration maxBackoff) {
+        Duration doubled = backoff.multipliedBy(2);
+        return doubled.compareTo(maxBackoff) < 0 ? doubled : maxBackoff;
+    }
+
+    /**
+     * Reads netmap updates from the stream and passes them to the listener. Returns true if it ended normally, or false
+     * if the listener rejected an update.
+     */
+    private boolean read(InputStream stream) throws IOException {
+        BufferedReader lines = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
+        String text = lines.readLine();
+        while (text != null && !closed) {
+            lastLineNanos = System.nanoTime();
+            if (!dispatch(text)) {
+                return false;
+            }
+            text = lines.readLine();
+        }
+        return true;
+    }
+
+    private boolean dispatch(String text) throws IOException {
+        if (text.startsWith(KEEPALIVE_PREFIX)) {
+            return true;
+        }
+        if (SignedNetmapDelta.hasDeltaFraming(text)) {
+            return listener.onDelta(text);
+        }
+        WatchEvent event;
+        try {
+            event = JsonRecordCodec.readResponse(text.getBytes(StandardCharsets.UTF_8), WatchEvent.class);
+        } catch (JacksonException e) {
+            throw new IOException("cannot parse a line of the watch stream", e);
+        }
+        String netmap = event.netmap();
+        if (netmap != null) {
+            return listener.onNetmap(new SignedNetmap(netmap, event.deltas() == null ? List.of() : event.deltas()));
+        }
+        if (event.pending() != null) {
+            listener.onPending(event.pending());
+        }
+        if (event.gone() != null) {
+            var unused = listener.onRejected("node-" + event.gone().split(":", 2)[0], event.gone(), event.asOf());
+        }
+        return true;
+    }
+
+    /** Aborts a read that is blocked on an unresponsive manager. */
+    private void runWatchdog() {
+        long delayNanos = READ_TIMEOUT.toNanos();
+        while (!closed) {
+            LockSupport.parkNanos(delayNanos);
+            InputStream stream = activeStream;
+            long idleNanos = stream == null ? 0 : System.nanoTime() - lastLineNanos;
+            if (stream != null && idleNanos > READ_TIMEOUT.toNanos()) {
+                lastLineNanos = System.nanoTime();
+                // Retrying this manager first would take long enough for the others to mark the node offline.
+                client.demoteStreamManager();
+                client.reconnect();
+                closeQuietly(stream);
+            }
+            // Sleep until the timeout can next expire, to minimize wakeups on an idle node.
+            delayNanos = Math.max(READ_TIMEOUT.toNanos() - idleNanos, READ_TIMEOUT.toNanos() / 10);
+        }
+    }
+
+    /** Forces a reconnect by aborting the current stream, connection attempt or backoff. */
+    public void reopen() {
+        synchronized (this) {
+            if (connecting) {
+                reader.interrupt();
+            }
+        }
+        LockSupport.unpark(reader);
+        InputStream stream = activeStream;
+        if (stream != null) {
+            closeQuietly(stream);
+        }
+    }
+
+    private static void closeQuietly(InputStream stream) {
+        try {
+            stream.close();
+        } catch (IOException e) {
+            LOGGER.log(Level.DEBUG, "Failed to close the watch stream: {0}", e.getMessage());
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        InputStream stream = activeStream;
+        if (stream != null) {
+            closeQuietly(stream);
+        }
+        LockSupport.unpark(reader);
+        LockSupport.unpark(watchdog);
+    }
+}

@@ -1,0 +1,454 @@
+package io.wgfabric.agent.paths;
+
+import static io.wgfabric.agent.paths.PathSelector.CANDIDATE_TIMEOUT;
+import static io.wgfabric.agent.paths.PathSelector.DIRECT_TIMEOUT;
+import static io.wgfabric.agent.paths.PathSelector.HEAD_START;
+import static io.wgfabric.agent.paths.PathSelector.IDLE_INTERVAL;
+import static io.wgfabric.agent.paths.PathSelector.KEEPALIVE_SECONDS;
+import static io.wgfabric.agent.paths.PathSelector.SWITCH_DELAY;
+import static io.wgfabric.agent.paths.PathSelector.SWITCH_GRACE;
+import static io.wgfabric.agent.paths.PathSelector.initiates;
+import static io.wgfabric.agent.paths.PathSelector.isDirectlyReachable;
+
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One round of choosing a direct or relayed path to all or some peers, by the rules in {@link PathSelector}. The
+ * non-private fields hold its results. Not thread-safe.
+ */
+final class PeerPathEvaluation {
+    /**
+     * The base time that a direct path may lack a session before a small mesh falls back to a relay. It is shorter than
+     * in a large mesh, because few handshakes are queued. {@link #DIRECT_TIMEOUT_PER_NODE} is added per node.
+     */
+    private static final Duration BASE_DIRECT_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final Duration DIRECT_TIMEOUT_PER_NODE = Duration.ofMillis(100);
+
+    /**
+     * The hole punching retry interval if both NATs use endpoint-independent mapping. Other pairs may never connect and
+     * retry less often.
+     */
+    private static final Duration RETRY_INTERVAL = Duration.ofMinutes(1);
+
+    private static final Duration SLOW_RETRY_INTERVAL = Duration.ofMinutes(5);
+
+    /** The retry interval just after a direct path has died, when it is likely to recover. */
+    private static final Duration FAST_RETRY_INTERVAL = Duration.ofSeconds(15);
+
+    private static final Duration FAST_RETRY_PERIOD = Duration.ofMinutes(3);
+
+    /** The maximum number of relays to monitor, regardless of the number of hubs. */
+    private static final int MAX_MONITORED_RELAYS = 4;
+
+    private static final Duration MONITOR_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL_PER_NODE = Duration.ofMillis(15);
+    private static final Duration SUSPECT_POLL_INTERVAL = Duration.ofMillis(150);
+    private static final Duration CONNECT_POLL_INTERVAL = Duration.ofMillis(250);
+    private static final Duration FAST_POLL_INTERVAL = Duration.ofMillis(60);
+
+    /** A peer's WireGuard session state, combined across both interfaces. */
+    private record SessionState(@Nullable Instant handshake, boolean live, long received, long sent) {}
+
+    private final Map<NodeId, PeerPathState> previousStates;
+    private final Member self;
+    private final ActualNetwork actual;
+    private final Function<NodeId, PingResult> pings;
+    private final Instant now;
+    private final RelaySelector relays;
+    private final boolean isSpoke;
+    final @Nullable NodeId hub;
+    private final Netmap netmap;
+    private final Map<NodeId, SessionState> sessions = new HashMap<>();
+    final Map<NodeId, PeerPathState> states = new HashMap<>();
+    final Set<NodeId> monitored = new TreeSet<>();
+    final Set<NodeId> suspected = new TreeSet<>();
+    final Set<NodeId> abandoned = new TreeSet<>();
+    final List<NodeId> liveRelays;
+    private final int nodeCount;
+    Duration nextDelay = IDLE_INTERVAL;
+
+    @Nullable Instant switchAt;
+
+    /**
+     * Creates an evaluation of the paths to the peers in {@code subset}.
+     *
+     * @param previousStates the per-peer state from earlier evaluations
+     */
+    PeerPathEvaluation(
+            Map<NodeId, PeerPathState> previousStates,
+            Netmap netmap,
+            Netmap subset,
+            Member self,
+            ActualNetwork actual,
+            Function<NodeId, PingResult> pings,
+            Instant now) {
+        this.previousStates = previousStates;
+        this.self = self;
+        this.actual = actual;
+        this.pings = pings;
+        this.now = now;
+        relays = new RelaySelector(subset);
+        this.netmap = netmap;
+        nodeCount = netmap.agents().size();
+        isSpoke = netmap.isHubAndSpoke() && !self.isHub();
+        observe(subset);
+        liveRelays =
+                relays.first(Integer.MAX_VALUE).stream().filter(this::isAlive).toList();
+        hub = isSpoke ? relays.hubFor(self.id(), this::isAlive).orElse(null) : null;
+        if (hub != null) {
+            monitored.add(hub);
+            nextDelay = MONITOR_INTERVAL;
+        }
+    }
+
+    /**
+     * Returns whether an address is a node's overlay address. A pool may also contain underlay addresses, but in a hub
+     * topology, where not all nodes are known, the whole pool counts.
+     */
+    private boolean isOverlayAddress(Address address) {
+        return netmap.pools().stream().anyMatch(pool -> pool.contains(address))
+                && (netmap.isHubAndSpoke()
+                        || netmap.members().stream()
+                                .anyMatch(member -> member.addresses().contains(address)));
+    }
+
+    private void observe(Netmap netmap) {
+        for (Member peer : netmap.agents()) {
+            SessionState session = session(peer);
+            PeerPathState state = previousStates.get(peer.id());
+            if (state == null) {
+                state = new PeerPathState(now);
+                state.direct = isDirectNow(peer, session, netmap);
+            }
+            state.liveness.update(
+                    session.received(), session.sent(), pings.apply(peer.id()).lost(), now);
+            sessions.put(peer.id(), session);
+            states.put(peer.id(), state);
+        }
+    }
+
+    private SessionState session(Member peer) {
+        Instant latest = null;
+        boolean live = false;
+        long received = 0;
+        long sent = 0;
+        for (InterfaceSlot slot : InterfaceSlot.values()) {
+            ActualPeer entry = actual.slot(slot == InterfaceSlot.MAIN ? ActualNetwork.MAIN : ActualNetwork.SPARE)
+                    .peers()
+                    .get(peer.keys().key(slot));
+            if (entry != null) {
+                Instant handshake = entry.lastHandshake();
+                latest = handshake != null && (latest == null || latest.isBefore(handshake)) ? handshake : latest;
+                live |= entry.isLive(now);
+                received += entry.receivedBytes();
+                sent += entry.sentBytes();
+            }
+        }
+        return new SessionState(latest, live, received, sent);
+    }
+
+    /**
+     * Returns whether the interfaces currently have a direct path to the peer. A restarted agent keeps the existing
+     * path.
+     */
+    private boolean isDirectNow(Member peer, SessionState session, Netmap netmap) {
+        boolean relayed = netmap.agents().stream()
+                .filter(member -> !member.id().equals(peer.id()) && member.isHub())
+                .anyMatch(relay -> routesVia(relay, peer));
+        return isDirectlyReachable(self, peer) ? !relayed : session.live() && routesVia(peer, peer);
+    }
+
+    /**
+     * Returns whether WireGuard's allowed IPs currently route a peer's packets to the given next hop. The match may be
+     * the peer's address or a pool routed to a spoke's hub.
+     */
+    private boolean routesVia(Member nextHop, Member peer) {
+        ActualPeer entry = actual.main().peers().get(nextHop.keys().main());
+        return entry != null
+                && peer.addresses().stream()
+                        .anyMatch(address -> entry.allowedIps().stream()
+                                .anyMatch(prefix -> prefix.length() > 0 && prefix.contains(address)));
+    }
+
+    @Nullable PeerPath selectPath(Member peer) {
+        PeerPathState state = states.getOrDefault(peer.id(), new PeerPathState(now));
+        if (isSpoke && !peer.isHub()) {
+            state.attemptStart = Instant.MIN;
+            return hub == null ? null : new PeerPath.Relayed(hub, null);
+        }
+        SessionState session = sessions.getOrDefault(peer.id(), new SessionState(null, false, 0, 0));
+        boolean reachable = isDirectlyReachable(self, peer);
+        if (reachable != state.reachable) {
+            // Losing the previous path implies nothing about the new one.
+            state.reachable = reachable;
+            state.lostAt = null;
+        }
+        if (reachable) {
+            return selectReachablePath(peer, state, session);
+        }
+        Optional<NodeId> via = relays.relayFor(self.id(), peer.id(), this::isAlive);
+        if (via.isEmpty()) {
+            List<EndpointCandidate> candidates = EndpointCandidate.of(self, peer, this::isOverlayAddress);
+            return direct(candidates.isEmpty() ? null : candidates.get(0), initiates(self, peer));
+        }
+        PeerPath path = selectNatPath(peer, state, session, via.get());
+        monitored.add(path instanceof PeerPath.Relayed relayed ? relayed.via() : peer.id());
+        // Monitor other relays too, so that a manager quickly notices a new NAT mapping and a dead relay is not
+        // selected.
+        monitored.addAll(relays.first(MAX_MONITORED_RELAYS));
+        nextDelay = min(nextDelay, MONITOR_INTERVAL);
+        return path;
+    }
+
+    /**
+     * Selects the path to a peer when no hole punching is needed: direct, unless there is no session. Two former spokes
+     * poll quickly at first, so that both leave their hub at the same time.
+     */
+    private PeerPath selectReachablePath(Member peer, PeerPathState state, SessionState session) {
+        if (state.attemptStart.equals(Instant.MIN)) {
+            state.attemptStart = now;
+        }
+        Optional<NodeId> via = relays.relayFor(self.id(), peer.id(), this::isAlive);
+        if (state.lostAt != null && via.isPresent()) {
+            return selectNatPath(peer, state, session, via.get());
+        }
+        state.lostAt = null;
+        Instant handshake = session.handshake();
+        if (session.live() && handshake != null) {
+            Duration remaining = Duration.between(now, handshake.plus(SWITCH_DELAY));
+            // Do not wait if the clock was set back.
+            if (!state.direct
+                    && (remaining.isNegative() || remaining.isZero() || remaining.compareTo(SWITCH_DELAY) > 0)) {
+                switchToDirect(state, handshake);
+            }
+            state.lastConnected = now;
+            nextDelay = state.direct ? nextDelay : min(nextDelay, min(remaining, FAST_POLL_INTERVAL));
+        } else if (!isRotating(peer) && !now.isBefore(state.lastConnected.plus(directTimeout()))) {
+            state.direct = false;
+        }
+        PeerPath.Direct direct = direct(candidate(peer, state), initiates(self, peer));
+        if (via.isEmpty()) {
+            return direct;
+        }
+        if (state.direct) {
+            if (session.live() && !isRotating(peer)) {
+                monitor(peer.id());
+                if (state.abandonedByPeer || (isDead(peer.id()) && checkRelayResponsive(via.get()))) {
+                    return fallBackToRelay(peer.id(), state, handshake, via.get());
+                }
+            }
+            return direct;
+        }
+        if (now.isBefore(state.attemptStart.plus(DIRECT_TIMEOUT))) {
+            nextDelay = min(nextDelay, FAST_POLL_INTERVAL);
+        }
+        return new PeerPath.Relayed(via.get(), direct);
+    }
+
+    private void switchToDirect(PeerPathState state, Instant handshake) {
+        state.direct = true;
+        state.lostAt = null;
+        switchAt = handshake.plus(SWITCH_DELAY).plus(SWITCH_GRACE);
+    }
+
+    /** Returns the peer endpoint to try: the best one at first, then each in turn while none responds. */
+    private @Nullable EndpointCandidate candidate(Member peer, PeerPathState state) {
+        List<EndpointCandidate> candidates = EndpointCandidate.of(self, peer, this::isOverlayAddress);
+        if (candidates.isEmpty()) {
+            return null;
+        }
+        long waited = Math.max(
+                0,
+                Duration.between(state.lastConnected.plus(DIRECT_TIMEOUT), now).toMillis());
+        return candidates.get((int) (waited / CANDIDATE_TIMEOUT.toMillis() % candidates.size()));
+    }
+
+    static PeerPath.Direct direct(@Nullable EndpointCandidate candidate, boolean initiator) {
+        return new PeerPath.Direct(initiator ? candidate : null, initiator, initiator ? KEEPALIVE_SECONDS : 0);
+    }
+
+    /**
+     * Selects the path when the two ends are behind different NATs. It is relayed during a key rotation, because the
+     * relay is reachable on both interfaces while the NAT mapping of the spare port is unknown.
+     */
+    private PeerPath selectNatPath(Member peer, PeerPathState state, SessionState session, NodeId via) {
+        List<NodeEndpoints> endpoints = List.of(self.endpoints(), peer.endpoints());
+        if (isRotating(peer) || !endpoints.equals(state.endpoints)) {
+            state.endpoints = endpoints;
+            state.attemptStart = now;
+        }
+        if (isRotating(peer)) {
+            state.direct = false;
+            return new PeerPath.Relayed(via, null);
+        }
+        List<EndpointCandidate> candidates = EndpointCandidate.of(self, peer, this::isOverlayAddress);
+        Instant handshake = session.handshake();
+        boolean live = session.live() && handshake != null && handshake.isAfter(state.deadHandshake);
+        if (state.direct) {
+            if (live && !state.abandonedByPeer && !isDead(peer.id())) {
+                monitor(peer.id());
+                return new PeerPath.Direct(candidates.isEmpty() ? null : candidates.get(0), true, KEEPALIVE_SECONDS);
+            }
+            return fallBackToRelay(peer.id(), state, handshake, via);
+        }
+        if (live && handshake != null) {
+            Duration remaining = Duration.between(now, handshake.plus(SWITCH_DELAY));
+            if (remaining.isNegative() || remaining.isZero()) {
+                switchToDirect(state, handshake);
+                state.liveness.markAlive(now);
+                return new PeerPath.Direct(candidates.isEmpty() ? null : candidates.get(0), true, KEEPALIVE_SECONDS);
+            }
+            nextDelay = min(nextDelay, min(remaining, FAST_POLL_INTERVAL));
+        }
+        return new PeerPath.Relayed(via, attempt(peer, state, candidates, live));
+    }
+
+    /**
+     * Abandons the direct path and schedules retries, first immediately and then at the fast interval. The peer entry
+     * is removed, because its session would keep WireGuard from starting a new handshake.
+     */
+    private PeerPath fallBackToRelay(NodeId peer, PeerPathState state, @Nullable Instant handshake, NodeId via) {
+        if (!state.abandonedByPeer) {
+            abandoned.add(peer);
+        }
+        state.lostAt = now;
+        state.attemptStart = now;
+        state.abandonedByPeer = false;
+        state.direct = false;
+        state.deadHandshake = handshake == null ? state.deadHandshake : handshake;
+        // A longer delay would use up the head start, and both ends would initiate at once and collide.
+        nextDelay = min(nextDelay, FAST_POLL_INTERVAL);
+        return new PeerPath.Relayed(via, null);
+    }
+
+    /**
+     * Returns the direct path to attempt now, or null for none. Both ends attempt at the same time: after a candidate
+     * changes, and in retry windows derived from the wall clock.
+     */
+    private PeerPath.@Nullable Direct attempt(
+            Member peer, PeerPathState state, List<EndpointCandidate> candidates, boolean live) {
+        if (candidates.isEmpty()) {
+            return null;
+        }
+        Duration window = CANDIDATE_TIMEOUT.multipliedBy(candidates.size());
+        Duration elapsed = Duration.between(state.attemptStart, now);
+        if (elapsed.compareTo(window) >= 0) {
+            elapsed = sinceRetryWindow(peer, state);
+        }
+        if (elapsed.compareTo(window) >= 0 && !live) {
+            return null;
+        }
+        boolean initiate = initiates(self, peer) || elapsed.compareTo(HEAD_START) >= 0;
+        nextDelay = min(
+                nextDelay, elapsed.compareTo(Duration.ofSeconds(2)) < 0 ? FAST_POLL_INTERVAL : CONNECT_POLL_INTERVAL);
+        int index = (int) Math.min(candidates.size() - 1, elapsed.toMillis() / CANDIDATE_TIMEOUT.toMillis());
+        return initiate
+                ? new PeerPath.Direct(candidates.get(index), true, KEEPALIVE_SECONDS)
+                : new PeerPath.Direct(null, false, 0);
+    }
+
+    /** Returns the time since the last scheduled hole punching attempt with the peer started. */
+    private Duration sinceRetryWindow(Member peer, PeerPathState state) {
+        boolean independent = hasEndpointIndependentMapping(self) && hasEndpointIndependentMapping(peer);
+        boolean recentlyLost = state.lostAt != null && now.isBefore(state.lostAt.plus(FAST_RETRY_PERIOD));
+        long period =
+                (recentlyLost ? FAST_RETRY_INTERVAL : independent ? RETRY_INTERVAL : SLOW_RETRY_INTERVAL).toMillis();
+        long offset =
+                Math.floorMod(self.id().text().hashCode() ^ peer.id().text().hashCode(), period);
+        return Duration.ofMillis(Math.floorMod(now.toEpochMilli() - offset, period));
+    }
+
+    private static boolean hasEndpointIndependentMapping(Member member) {
+        NodeEndpoints.ReflexiveCandidate reflexive = member.endpoints().reflexive();
+        return reflexive == null || reflexive.independent();
+    }
+
+    /** Returns whether a peer has a live direct session, or both nodes are spokes that communicate through a hub. */
+    boolean isConnected(Member peer, @Nullable PeerPath path) {
+        SessionState session = sessions.get(peer.id());
+        return (isSpoke && !peer.isHub()) || (path instanceof PeerPath.Direct && session != null && session.live());
+    }
+
+    /** Returns whether a peer has lost its direct path and is being retried on a schedule. */
+    boolean hasLostDirectPath(NodeId peer) {
+        PeerPathState state = states.get(peer);
+        return state != null && state.lostAt != null;
+    }
+
+    private boolean isRotating(Member peer) {
+        return self.usesSpare() || peer.usesSpare();
+    }
+
+    private boolean isAlive(NodeId relay) {
+        SessionState session = sessions.get(relay);
+        return session != null && session.live() && !isDead(relay);
+    }
+
+    private boolean isDead(NodeId peer) {
+        PeerPathState state = states.get(peer);
+        return state != null && state.liveness.isDead(now);
+    }
+
+    /**
+     * Returns whether traffic arrived from a relay recently, and marks it suspect if not. If this host itself is
+     * offline, all peers are silent and no other path is better.
+     */
+    private boolean checkRelayResponsive(NodeId relay) {
+        PeerPathState state = states.get(relay);
+        boolean responsive = state != null && !state.liveness.isSilentFor(CANDIDATE_TIMEOUT, now);
+        if (!responsive) {
+            suspected.add(relay);
+        }
+        return responsive;
+    }
+
+    /**
+     * Marks a path as suspect as soon as it goes silent. When idle, this costs one extra pass regardless of the number
+     * of suspect peers.
+     */
+    private void monitor(NodeId peer) {
+        PeerPathState state = states.get(peer);
+        if (state == null) {
+            return;
+        }
+        boolean closely = state.liveness.isActive(now) || state.liveness.hasLostPing();
+        if (closely) {
+            nextDelay = min(
+                    nextDelay, max(PathFailureDetector.ACTIVE_POLL_INTERVAL, POLL_INTERVAL_PER_NODE.multipliedBy(nodeCount)));
+        }
+        if (state.liveness.needsProbe(nodeCount, now)) {
+            suspected.add(peer);
+            nextDelay = min(nextDelay, closely ? SUSPECT_POLL_INTERVAL : PathFailureDetector.ACTIVE_POLL_INTERVAL);
+        }
+    }
+
+    private Duration directTimeout() {
+        return min(DIRECT_TIMEOUT, BASE_DIRECT_TIMEOUT.plus(DIRECT_TIMEOUT_PER_NODE.multipliedBy(nodeCount)));
+    }
+
+    private static Duration max(Duration a, Duration b) {
+        return a.compareTo(b) > 0 ? a : b;
+    }
+
+    static Duration min(Duration a, Duration b) {
+        return a.compareTo(b) < 0 ? a : b;
+    }
+}

@@ -1,0 +1,134 @@
+package io.wgfabric.agent.wireguard;
+
+import static io.wgfabric.agent.wireguard.ActualNetwork.MAIN;
+import static io.wgfabric.agent.wireguard.ActualNetwork.SPARE;
+
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which WireGuard interface (slot), main or spare, each peer uses after the next reconcile pass.
+ *
+ * <p>A peer migrates as soon as its target slot has a live session under the desired keys. Both ends then accept
+ * traffic on both slots, so each can switch its route independently. A peer also migrates if its current slot has no
+ * live session to lose. A handshake on an entry that is about to be reset does not count. A peer whose PSK is not yet
+ * known is pending on either slot.
+ */
+final class PeerInterfaceAssignment {
+    private final DesiredNetwork desired;
+    private final ActualNetwork actual;
+    private final Instant now;
+    private final Map<Prefix, PublicKey> spareOwners = new HashMap<>();
+    private final Set<Prefix> sparePrefixes = new TreeSet<>();
+    private final boolean[] stillInUse = new boolean[2];
+    private final Set<String> pendingPeers = new TreeSet<>();
+
+    private PeerInterfaceAssignment(DesiredNetwork desired, ActualNetwork actual, Instant now) {
+        this.desired = desired;
+        this.actual = actual;
+        this.now = now;
+    }
+
+    static PeerInterfaceAssignment decide(DesiredNetwork desired, ActualNetwork actual, Instant now) {
+        PeerInterfaceAssignment assignment = new PeerInterfaceAssignment(desired, actual, now);
+        actual.spare()
+                .peers()
+                .forEach((key, peer) -> peer.allowedIps().forEach(prefix -> assignment.spareOwners.put(prefix, key)));
+        for (DesiredPeer peer : desired.peers()) {
+            for (Prefix prefix : peer.allowedIps()) {
+                assignment.decide(peer, prefix);
+            }
+        }
+        return assignment;
+    }
+
+    private void decide(DesiredPeer peer, Prefix prefix) {
+        int current = actual.spare().routes().containsKey(prefix) ? SPARE : MAIN;
+        int target = peer.slot();
+        boolean configurable = isConfigurable(peer, target);
+        if (!configurable) {
+            pendingPeers.add(peer.nodeId());
+        }
+        boolean ready = configurable && !needsRekey(target) && hasLiveSession(peer.key(target), target);
+        if (current == target || ready || isRekeyForced(current) || !hasWorkingSession(peer, prefix, current)) {
+            if (target == SPARE) {
+                sparePrefixes.add(prefix);
+            }
+            return;
+        }
+        pendingPeers.add(peer.nodeId());
+        stillInUse[current] = true;
+        if (current == SPARE) {
+            sparePrefixes.add(prefix);
+        }
+    }
+
+    /** Returns whether the interface's key is missing or differs from the desired key. */
+    boolean needsRekey(int slot) {
+        InterfaceKey key = desired.slot(slot);
+        return key != null
+                && !Objects.equals(
+                        key.privateKey().publicKey(), actual.slot(slot).publicKey());
+    }
+
+    /** Returns whether the interface's key is replaced even if peers still use the old one. */
+    private boolean isRekeyForced(int slot) {
+        InterfaceKey key = desired.slot(slot);
+        return key != null && key.force() && needsRekey(slot);
+    }
+
+    private boolean hasLiveSession(@Nullable PublicKey key, int slot) {
+        ActualPeer entry = key == null ? null : actual.slot(slot).peers().get(key);
+        return entry != null && entry.isLive(now);
+    }
+
+    /**
+     * Returns whether the peer can be configured on the given WireGuard interface (main or spare). It can if its PSK is
+     * known, or if an existing entry already has a PSK or belongs to the interface's previous key.
+     */
+    private boolean isConfigurable(DesiredPeer peer, int slot) {
+        PublicKey key = peer.key(slot);
+        ActualPeer entry = key == null ? null : actual.slot(slot).peers().get(key);
+        return peer.psk(slot) != null
+                || (entry != null && (needsRekey(slot) || !entry.presharedKey().isNone()));
+    }
+
+    /**
+     * Returns whether the peer has a live session on the given WireGuard interface (main or spare). While the spare is
+     * being retired, the desired state no longer lists its peers, so the current owner of the prefix is checked.
+     */
+    private boolean hasWorkingSession(DesiredPeer peer, Prefix prefix, int slot) {
+        boolean retiring = slot == SPARE && desired.spare() == null;
+        return retiring
+                ? hasLiveSession(spareOwners.get(prefix), slot)
+                : isConfigurable(peer, slot) && hasLiveSession(peer.key(slot), slot);
+    }
+
+    /** Returns whether the given WireGuard interface is still needed by a peer that is moving to the other one. */
+    boolean isStillInUse(int slot) {
+        return stillInUse[slot];
+    }
+
+    /** Returns the IDs of the nodes that await a handshake on the WireGuard interface that they should use. */
+    Set<String> pendingPeers() {
+        return Collections.unmodifiableSet(pendingPeers);
+    }
+
+    /** Returns the prefixes that need a route through the spare interface. */
+    Set<Prefix> sparePrefixes() {
+        return Collections.unmodifiableSet(sparePrefixes);
+    }
+
+    /** Returns whether any of the peer's prefixes is assigned to the given WireGuard interface (main or spare). */
+    boolean uses(DesiredPeer peer, int slot) {
+        return peer.allowedIps().stream().anyMatch(prefix -> sparePrefixes.contains(prefix) == (slot == SPARE));
+    }
+}

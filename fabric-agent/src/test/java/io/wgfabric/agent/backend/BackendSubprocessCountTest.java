@@ -1,0 +1,184 @@
+package io.wgfabric.agent.backend;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.backend.WireGuardTestbed.Node;
+import io.wgfabric.agent.routing.Iproute2Client;
+import io.wgfabric.agent.wireguard.ActualInterface;
+import io.wgfabric.agent.wireguard.ActualNetwork;
+import io.wgfabric.agent.wireguard.ActualPeer;
+import io.wgfabric.agent.wireguard.IpRoute;
+import io.wgfabric.agent.wireguard.NetworkChange;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests how many subprocesses the WireGuard backend starts to read and apply state with a cold cache. Time is not
+ * measured because it depends on the machine.
+ */
+@Timeout(180)
+@Tag("host")
+class BackendSubprocessCountTest {
+    private static final List<String> SINGLE_IP_CALL = List.of("ip");
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path tempDir;
+
+    @SuppressWarnings("NullAway.Init")
+    private WireGuardTestbed testbed;
+
+    @BeforeEach
+    void openTestbed() {
+        testbed = WireGuardTestbed.open();
+    }
+
+    @AfterEach
+    void closeTestbed() {
+        if (testbed != null) {
+            testbed.close();
+        }
+    }
+
+    private Path commandLog() {
+        return tempDir.resolve("started");
+    }
+
+    /** Adds a node that logs the name of every subprocess it starts. */
+    private Node addLoggedNode() {
+        Node node = testbed.add("a");
+        String logScript = "echo \"$5\" >> " + commandLog() + "; exec \"$@\"";
+        List<String> prefix = List.of("sh", "-c", logScript, "sh", "ip", "netns", "exec", node.namespace);
+        node.useBackend(WireGuardBackends.open(node.interfaceName, node.ownKeys, prefix));
+        return node;
+    }
+
+    /** Returns the subprocesses that an action starts while the node's {@code ip monitor} is not running. */
+    private List<String> startedBy(Node node, Runnable action) throws IOException {
+        node.backend().release();
+        Files.deleteIfExists(commandLog());
+        action.run();
+        return Files.exists(commandLog()) ? Files.readAllLines(commandLog()) : List.of();
+    }
+
+    @Test
+    void reconcilePassStartsOneSubprocessEvenWhenAddingPeer() throws IOException {
+        Node node = addLoggedNode();
+        testbed.add("b");
+        node.reconcile();
+        assertEquals(
+                SINGLE_IP_CALL,
+                startedBy(node, () -> assertEquals(List.of(), node.reconcile().changes())));
+        testbed.add("c");
+        assertEquals(
+                SINGLE_IP_CALL,
+                startedBy(node, () -> assertEquals(1, node.reconcile().changes().size())));
+    }
+
+    @Test
+    void initialSetupStartsAtMostThirteenSubprocesses() throws IOException {
+        Node node = addLoggedNode();
+        testbed.add("b");
+
+        List<String> started = startedBy(node, node::reconcile);
+
+        assertTrue(started.size() <= 13, started.toString());
+    }
+
+    @Test
+    void filteredReadMatchesFullRead() {
+        Node node = testbed.add("a");
+        List.of("b", "c", "d").forEach(testbed::add);
+        node.reconcile();
+        ActualNetwork all = node.backend().read();
+        assertEquals(3, all.main().peers().size());
+
+        for (PublicKey key : all.main().peers().keySet()) {
+            ActualInterface filtered = node.backend().read(Set.of(key)).main();
+
+            assertEquals(Set.of(key), filtered.peers().keySet());
+            assertEquals(all.main().publicKey(), filtered.publicKey());
+            assertEquals(
+                    all.filterPeers(Set.of(key)).main().peers().values().stream()
+                            .map(ActualPeer::allowedIps)
+                            .toList(),
+                    filtered.peers().values().stream()
+                            .map(ActualPeer::allowedIps)
+                            .toList());
+        }
+    }
+
+    @Test
+    void readAndRouteMigrationStartOneSubprocessEach() throws IOException {
+        Node node = addLoggedNode();
+        testbed.add("b");
+        node.spare = node.newKey(51821);
+        node.reconcile();
+        ActualNetwork before = node.backend().read();
+        assertTrue(before.spare().exists());
+        assertEquals(2, before.main().routes().size(), before.main().routes().toString());
+        assertEquals(SINGLE_IP_CALL, startedBy(node, node.backend()::read));
+        Prefix v4Prefix = Address.parse("100.64.0.77").toPrefix();
+        Prefix v6Prefix = Address.parse("fd77:1::77").toPrefix();
+        List<NetworkChange> moves = List.of(
+                new NetworkChange.PutRoute(ActualNetwork.SPARE, v4Prefix, node.v4),
+                new NetworkChange.PutRoute(ActualNetwork.SPARE, v6Prefix, node.v6),
+                new NetworkChange.PutRoute(ActualNetwork.MAIN, v4Prefix, node.v4),
+                new NetworkChange.RemoveRoute(ActualNetwork.MAIN, v4Prefix));
+        assertEquals(SINGLE_IP_CALL, startedBy(node, () -> node.backend().apply(moves)));
+        ActualNetwork after = node.backend().read();
+        assertEquals(before.main().routes(), after.main().routes());
+        assertEquals(Set.of(v4Prefix, v6Prefix), after.spare().routes().keySet());
+        assertEquals(new IpRoute(v6Prefix, node.v6), after.spare().routes().get(v6Prefix));
+    }
+
+    /**
+     * Verifies that batched {@code ip} output is parsed separately for each interface and address family. When
+     * {@code ip} lists both address families together, it does not label the family of a default route.
+     */
+    @Test
+    void parsesBatchOutputPerInterfaceAndFamily() {
+        String text = """
+                7: wgf0: <POINTOPOINT,NOARP,UP,LOWER_UP> mtu 1420 qdisc noqueue state UNKNOWN group default
+                    link/none\s
+                    inet 100.64.0.1/32 scope global wgf0
+                       valid_lft forever preferred_lft forever
+                default table 5182 scope link src 100.64.0.1 metric 1000\s
+                100.64.0.0/16 table 5181 scope link src 100.64.0.1 metric 1000\s
+                100 via inet 192.0.2.1\s
+                default table 5182 src fd77:1::1 metric 1000 pref medium
+                ff00::/8 table local proto kernel metric 256 pref medium
+                9: wgf1@if8: <POINTOPOINT,NOARP> mtu 1400 qdisc noop state DOWN group default
+                """;
+        var snapshots = Iproute2Client.parse(text);
+        assertEquals(Set.of("wgf0", "wgf1"), snapshots.keySet());
+        assertEquals(
+                new Iproute2Client.LinkSnapshot(
+                        new Iproute2Client.LinkState(true, 1420, Set.of(Address.parse("100.64.0.1"))),
+                        Map.of(
+                                Prefix.parse("0.0.0.0/0"),
+                                new IpRoute(Prefix.parse("0.0.0.0/0"), Address.parse("100.64.0.1")),
+                                Prefix.parse("100.64.0.0/16"),
+                                new IpRoute(Prefix.parse("100.64.0.0/16"), Address.parse("100.64.0.1")),
+                                Prefix.parse("::/0"),
+                                new IpRoute(Prefix.parse("::/0"), Address.parse("fd77:1::1")))),
+                snapshots.get("wgf0"));
+        assertEquals(
+                new Iproute2Client.LinkSnapshot(new Iproute2Client.LinkState(false, 1400, Set.of()), Map.of()),
+                snapshots.get("wgf1"));
+    }
+}

@@ -1,0 +1,58 @@
+package io.wgfabric.api.node;
+
+import io.wgfabric.api.common.Bytes;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The REST API and Raft addresses that a manager advertises, with its feature level and public key.
+ *
+ * @param api the {@code HOST:PORT} of its REST API
+ * @param replication the {@code HOST:PORT} for Raft replication
+ * @param level the highest feature level that its software supports; null for 1
+ * @param key the public key with which secrets are encrypted for this manager, as an uncompressed P-256 point (SEC 1
+ *     section 2.3.3); null if it has none
+ */
+public record ManagerEndpoints(
+        String api,
+        String replication,
+        @Nullable Integer level,
+        @Nullable Bytes key) {
+    /** The length of a manager's public key, in bytes. */
+    public static final int KEY_BYTES = 65;
+
+    private static final int MAX_LENGTH = 260;
+
+    /** Matches {@code HOST:PORT}, allowing only hosts that are valid in a URI (RFC 3986 section 3.2.2). */
+    private static final Pattern HOST_PORT_PATTERN = Pattern.compile(
+            "([A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?(\\.[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?)*|\\[[0-9A-Fa-f:.]+])"
+                    + ":[0-9]{1,5}");
+
+    public ManagerEndpoints {
+        checkHostPort(api);
+        checkHostPort(replication);
+        if (level != null && level < 1) {
+            throw new IllegalArgumentException("feature level must be at least 1");
+        }
+        if (key != null && key.length() != KEY_BYTES) {
+            throw new IllegalArgumentException("manager public key must be " + KEY_BYTES + " bytes");
+        }
+    }
+
+    /** Creates the endpoints of a manager that supports only the initial feature level. */
+    public ManagerEndpoints(String api, String replication) {
+        this(api, replication, null, null);
+    }
+
+    /** Returns the highest feature level (compatibility version) that the manager's software supports. */
+    public int maxFeatureLevel() {
+        return level == null ? 1 : level;
+    }
+
+    private static void checkHostPort(String text) {
+        if (text.length() > MAX_LENGTH || !HOST_PORT_PATTERN.matcher(text).matches()) {
+            throw new IllegalArgumentException(
+                    "invalid manager address: expected HOST:PORT with a DNS name or IP address");
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package io.wgfabric.cli.doctor;
+
+import static io.wgfabric.cli.doctor.Finding.failed;
+import static io.wgfabric.cli.doctor.Finding.ok;
+import static io.wgfabric.cli.doctor.Finding.warning;
+
+import io.wgfabric.core.wire.ApiResponses.PairInfo;
+import io.wgfabric.core.wire.NodeInfo;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Diagnoses connectivity between two nodes from what the managers know about them. All methods are pure functions. */
+public final class NodeConnectivityChecks {
+    /** The maximum lifetime of a WireGuard session (REJECT_AFTER_TIME). */
+    private static final long MAX_SESSION_SECONDS = 180;
+
+    private NodeConnectivityChecks() {}
+
+    /** One of the two nodes being diagnosed, and the paths that it reports. */
+    public record PairMember(NodeInfo node, List<PairInfo> pairs) {
+        private String name() {
+            return node.name().text();
+        }
+
+        private boolean isDevice() {
+            return node.device() != null;
+        }
+
+        private boolean isOnline() {
+            return node.standing().status().equals("online");
+        }
+
+        private @Nullable PairInfo pairWith(PairMember other) {
+            return pairs.stream().filter(pair -> pair.node().equals(other.node().id())).findFirst().orElse(null);
+        }
+
+        /** Describes the node's WireGuard port for use in firewall advice. */
+        private String describePort() {
+            return node.endpoints().mainPort() + "/udp on " + name();
+        }
+    }
+
+    /** Checks both nodes and then, if both are online agents, the path between them in each direction. */
+    public static List<Finding> diagnose(PairMember first, PairMember second) {
+        List<Finding> findings = new ArrayList<>(List.of(checkNodeStatus(first), checkNodeStatus(second)));
+        if (first.isOnline() && second.isOnline() && !first.isDevice() && !second.isDevice()) {
+            findings.add(checkPath(first, second));
+            findings.add(checkPath(second, first));
+        }
+        return findings;
+    }
+
+    private static Finding checkNodeStatus(PairMember member) {
+        String status = member.node().standing().status();
+        String message = member.name() + " is " + status + ", "
+                + member.node().standing().cause();
+        return switch (status) {
+            case "online" ->
+                message.contains(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
+                        ? failed("node", message, "both copies lose packets until this is fixed")
+                        : ok("node", member.name() + " is online");
+            case "quarantined" -> failed("node", message, "fabric node release " + member.name());
+            case "pending" -> failed("node", message, "fabric node approve " + member.name());
+            default ->
+                failed(
+                        "node",
+                        message,
+                        member.isDevice()
+                                ? "enable its tunnel, and allow the UDP port shown by"
+                                        + " 'fabric device gateways' through firewalls"
+                                : "start its agent or check the agent's log");
+        };
+    }
+
+    private static Finding checkPath(PairMember from, PairMember to) {
+        String direction = from.name() + " to " + to.name();
+        PairInfo pair = from.pairWith(to);
+        if (pair == null) {
+            return warning("pair", from.name() + " has not reported on " + to.name() + " yet", "retry in a minute");
+        }
+        if (pair.path().equals("relayed")) {
+            return warning(
+                    "pair",
+                    direction + " is relayed through " + Objects.toString(pair.via(), "a hub"),
+                    "for a direct path, allow " + from.describePort() + " or " + to.describePort()
+                            + " through firewalls and NATs");
+        }
+        long handshakeAge = Objects.requireNonNullElse(pair.handshakeSeconds(), Long.MAX_VALUE);
+        return handshakeAge <= MAX_SESSION_SECONDS
+                ? ok("pair", direction + " is direct, last handshake " + handshakeAge + " s ago")
+                : failed(
+                        "pair",
+                        direction + " has no WireGuard session",
+                        "allow " + to.describePort()
+                                + " through firewalls, or make a node that both can reach a hub: fabric node hub");
+    }
+}

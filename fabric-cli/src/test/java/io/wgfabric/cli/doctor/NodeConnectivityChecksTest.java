@@ -1,0 +1,67 @@
+package io.wgfabric.cli.doctor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.cli.PartialResponses;
+import io.wgfabric.core.wire.ApiResponses.PairInfo;
+import io.wgfabric.core.wire.NodeInfo;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class NodeConnectivityChecksTest {
+    private static final NodeId WEB = new NodeId("n-0000000000001");
+    private static final NodeId DB = new NodeId("n-0000000000002");
+
+    private static NodeConnectivityChecks.PairMember member(String name, String status, PairInfo... pairs) {
+        NodeInfo node = PartialResponses.node(name.equals("web") ? 1 : 2, name, """
+                "status":"%s","cause":"sending heartbeats",
+                "endpoints":{"addresses":[],"mainPort":51820,"sparePort":51821}""".formatted(status));
+        return new NodeConnectivityChecks.PairMember(node, List.of(pairs));
+    }
+
+    private static PairInfo pair(NodeId node, String path, @Nullable NodeName via, @Nullable Long handshakeSeconds) {
+        return new PairInfo(node, new NodeName("remote"), path, via, handshakeSeconds);
+    }
+
+    private static List<String> diagnose(NodeConnectivityChecks.PairMember first, NodeConnectivityChecks.PairMember second) {
+        return NodeConnectivityChecks.diagnose(first, second).stream()
+                .map(finding -> finding.severity().label() + ' ' + finding.summary())
+                .toList();
+    }
+
+    @Test
+    void skipsPathChecksIfNodeIsUnavailable() {
+        assertEquals(
+                List.of("ok web is online", "FAILED db is quarantined, sending heartbeats: fabric node release db"),
+                diagnose(member("web", "online"), member("db", "quarantined")));
+    }
+
+    @Test
+    void reportsPathInBothDirections() {
+        assertEquals(
+                List.of(
+                        "ok web is online",
+                        "ok db is online",
+                        "ok web to db is direct, last handshake 12 s ago",
+                        "warn db to web is relayed through m1: for a direct path, allow 51820/udp"
+                                + " on db or 51820/udp on web through firewalls and NATs"),
+                diagnose(
+                        member("web", "online", pair(DB, "direct", null, 12L)),
+                        member("db", "online", pair(WEB, "relayed", new NodeName("m1"), null))));
+    }
+
+    @Test
+    void failsWithoutWireGuardSession() {
+        List<String> lines = diagnose(
+                member("web", "online", pair(DB, "direct", null, null)),
+                member("db", "online", pair(new NodeId("n-0000000000003"), "direct", null, null)));
+        assertEquals(
+                "FAILED web to db has no WireGuard session: allow 51820/udp on db through"
+                        + " firewalls, or make a node that both can reach a hub: fabric node hub",
+                lines.get(2));
+        assertEquals("warn db has not reported on web yet: retry in a minute", lines.get(3));
+    }
+}

@@ -1,0 +1,32 @@
+package io.wgfabric.core;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Derives the ID of a new node or token from the request ID, so that a retry gets the same ID. A retry through another
+ * manager thus produces the same command and gets the original outcome.
+ */
+final class DeterministicIdGenerator {
+    private DeterministicIdGenerator() {}
+
+    static NodeId node(ClusterId cluster, String requester, RequestId request) {
+        return NodeId.of(hash("node", cluster, requester, request));
+    }
+
+    static TokenId token(ClusterId cluster, String requester, RequestId request) {
+        return TokenId.of(hash("token", cluster, requester, request));
+    }
+
+    private static long hash(String kind, ClusterId cluster, String requester, RequestId request) {
+        String text = kind + '\n' + cluster + '\n' + requester + '\n' + request;
+        return ByteBuffer.wrap(
+                        Bytes.sha256(text.getBytes(StandardCharsets.UTF_8)).toArray())
+                .getLong();
+    }
+}

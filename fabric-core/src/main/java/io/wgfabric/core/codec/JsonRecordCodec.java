@@ -1,0 +1,193 @@
+package io.wgfabric.core.codec;
+
+import io.wgfabric.api.Cursor;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.policy.Selector;
+import java.io.ByteArrayOutputStream;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.JsonParserDelegate;
+import tools.jackson.databind.DeserializationFeature;
+
+/**
+ * Reads and writes Java records as JSON without Jackson data binding, so that an agent loads fewer classes. The format
+ * is the same as that of {@link Json}. Unsupported types fall back to {@link Json}.
+ *
+ * <p>Parsing is stricter than data binding: it rejects strings or fractions for integers, enum ordinals and duplicate
+ * fields.
+ */
+public final class JsonRecordCodec {
+    private static final int MAX_DEPTH = 32;
+
+    /**
+     * The maximum length of a string in parsed JSON. A signed netmap is a single string; network readers limit the body
+     * size themselves.
+     */
+    private static final int MAX_STRING_LENGTH = 64 << 20;
+
+    static final JsonFactory FACTORY = JsonFactory.builder()
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNestingDepth(MAX_DEPTH)
+                    .maxStringLength(MAX_STRING_LENGTH)
+                    .build())
+            .build();
+
+    /** The string representation of a value type. */
+    record StringFormat<T>(Class<T> type, Function<T, String> format, Function<String, T> parse) {
+        StringFormat(Class<T> type, Function<String, T> parse) {
+            this(type, Object::toString, parse);
+        }
+    }
+
+    static final List<StringFormat<?>> STRING_FORMATS = List.of(
+            new StringFormat<>(Address.class, Address::parse),
+            new StringFormat<>(Prefix.class, Prefix::parse),
+            new StringFormat<>(Endpoint.class, Endpoint::parse),
+            new StringFormat<>(PublicKey.class, PublicKey::parse),
+            new StringFormat<>(ClusterId.class, ClusterId::parse),
+            new StringFormat<>(NodeId.class, NodeId::parse),
+            new StringFormat<>(TokenId.class, TokenId::parse),
+            new StringFormat<>(OperatorId.class, OperatorId::parse),
+            new StringFormat<>(RequestId.class, RequestId::parse),
+            new StringFormat<>(NodeName.class, NodeName::parse),
+            new StringFormat<>(TunnelReport.class, TunnelReport::parse),
+            new StringFormat<>(Selector.class, Selector::parse),
+            new StringFormat<>(Cursor.class, Cursor::parse),
+            new StringFormat<>(PortRange.class, PortRange::parse),
+            new StringFormat<>(
+                    Bytes.class,
+                    bytes -> Base64.getEncoder().encodeToString(bytes.toArray()),
+                    text -> Bytes.of(Base64.getDecoder().decode(text))));
+
+    private JsonRecordCodec() {}
+
+    /** Builds the adapter for a type in advance, so that its first use is not delayed. */
+    public static void warmUp(Class<?> type) {
+        var unused = JsonTypeAdapter.of(type);
+    }
+
+    /**
+     * Parses JSON bytes as a value of the given type.
+     *
+     * @throws JacksonException if the JSON is not a valid value of the type
+     */
+    public static <T> T read(byte[] json, Class<T> type) {
+        JsonTypeAdapter adapter = JsonTypeAdapter.of(type);
+        if (adapter == null) {
+            return Json.mapper().readValue(json, type);
+        }
+        try (JsonParser in = FACTORY.createParser(ObjectReadContext.empty(), json)) {
+            return type.cast(readDocument(in, adapter));
+        }
+    }
+
+    /**
+     * Parses a JSON string as a value of the given type.
+     *
+     * @throws JacksonException if the JSON is not a valid value of the type
+     */
+    public static <T> T read(String json, Class<T> type) {
+        JsonTypeAdapter adapter = JsonTypeAdapter.of(type);
+        if (adapter == null) {
+            return Json.mapper().readValue(json, type);
+        }
+        try (JsonParser in = FACTORY.createParser(ObjectReadContext.empty(), json)) {
+            return type.cast(readDocument(in, adapter));
+        }
+    }
+
+    /** A JSON parser wrapper that tells the type adapters to ignore unknown fields. */
+    static final class LenientParser extends JsonParserDelegate {
+        LenientParser(JsonParser parser) {
+            super(parser);
+        }
+    }
+
+    /**
+     * Parses a manager's response, ignoring unknown fields because the manager may be newer. Never use this for signed
+     * or stored data, where an ignored field could be a rule that is then not enforced.
+     *
+     * @throws JacksonException if the JSON is not a valid value of the type
+     */
+    public static <T> T readResponse(byte[] json, Class<T> type) {
+        JsonTypeAdapter adapter = JsonTypeAdapter.of(type);
+        if (adapter == null) {
+            return Json.mapper()
+                    .readerFor(type)
+                    .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                    .readValue(json);
+        }
+        try (JsonParser in = new LenientParser(FACTORY.createParser(ObjectReadContext.empty(), json))) {
+            return type.cast(readDocument(in, adapter));
+        }
+    }
+
+    private static Object readDocument(JsonParser in, JsonTypeAdapter adapter) {
+        in.nextToken();
+        Object value = adapter.read(in);
+        if (in.nextToken() != null) {
+            throw new StreamReadException(in, "unexpected content after the JSON value");
+        }
+        return value;
+    }
+
+    /** Serializes a value to the same bytes as {@link Json} would. */
+    public static byte[] write(Object value) {
+        JsonTypeAdapter adapter = JsonTypeAdapter.of(value.getClass());
+        if (adapter == null) {
+            return Json.mapper().writeValueAsBytes(value);
+        }
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream(512);
+        try (JsonGenerator out = FACTORY.createGenerator(ObjectWriteContext.empty(), bytes)) {
+            adapter.write(out, value);
+        }
+        return bytes.toByteArray();
+    }
+
+    /**
+     * Returns the top-level string, number and boolean fields of a JSON object as strings, by name.
+     *
+     * @throws JacksonException if the input is not JSON
+     */
+    public static Map<String, String> scalars(byte[] json) {
+        Map<String, String> scalars = new HashMap<>();
+        try (JsonParser in = FACTORY.createParser(ObjectReadContext.empty(), json)) {
+            if (in.nextToken() == JsonToken.START_OBJECT) {
+                for (String name = in.nextName(); name != null; name = in.nextName()) {
+                    in.nextToken();
+                    @Nullable String text = in.getValueAsString();
+                    if (text != null) {
+                        scalars.put(name, text);
+                    }
+                    in.skipChildren();
+                }
+            }
+        }
+        return scalars;
+    }
+}

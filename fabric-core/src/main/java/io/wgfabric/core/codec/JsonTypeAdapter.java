@@ -1,0 +1,378 @@
+package io.wgfabric.core.codec;
+
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.codec.JsonRecordCodec.StringFormat;
+import java.lang.reflect.Array;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.exc.StreamReadException;
+
+/** Reads and writes values of one Java type as JSON. */
+abstract class JsonTypeAdapter {
+    /** Adapters by type; null marks an unsupported type. */
+    private static final Map<Type, @Nullable JsonTypeAdapter> CACHE = new HashMap<>();
+
+    /**
+     * Reads one value from a JSON parser.
+     *
+     * @param in a parser positioned at the value's first token; it is left at the last
+     * @throws JacksonException if the JSON is not a valid value of this type
+     */
+    abstract Object read(JsonParser in);
+
+    abstract void write(JsonGenerator out, Object value);
+
+    /** Returns the adapter for a type, or null if the type or one of its components is unsupported. */
+    static synchronized @Nullable JsonTypeAdapter of(Type type) {
+        if (!CACHE.containsKey(type)) {
+            // The placeholder makes recursive types unsupported.
+            CACHE.put(type, null);
+            CACHE.put(type, create(type));
+        }
+        return CACHE.get(type);
+    }
+
+    private static @Nullable JsonTypeAdapter create(Type type) {
+        if (type instanceof ParameterizedType generic) {
+            JsonTypeAdapter element = of(generic.getActualTypeArguments()[0]);
+            boolean isList = generic.getRawType() == List.class;
+            return element != null && (isList || generic.getRawType() == SortedSet.class)
+                    ? new CollectionAdapter(element, isList ? null : TreeSet::new, null)
+                    : null;
+        }
+        if (!(type instanceof Class<?> rawType)) {
+            return null;
+        }
+        if (rawType.isArray()) {
+            JsonTypeAdapter element = rawType.getComponentType().isPrimitive() ? null : of(rawType.getComponentType());
+            return element == null ? null : new CollectionAdapter(element, null, rawType.getComponentType());
+        }
+        for (StringFormat<?> format : JsonRecordCodec.STRING_FORMATS) {
+            if (format.type() == rawType) {
+                return new StringAdapter<>(format);
+            }
+        }
+        return rawType.isEnum()
+                ? new EnumAdapter(rawType.getEnumConstants())
+                : rawType.isRecord() ? forRecord(rawType) : forScalar(rawType);
+    }
+
+    private static @Nullable JsonTypeAdapter forScalar(Class<?> type) {
+        if (type == String.class) {
+            return new StringAdapter<>(new StringFormat<>(String.class, text -> text));
+        } else if (type == Instant.class) {
+            return new StringAdapter<>(new StringFormat<>(Instant.class, Instant::parse));
+        } else if (type == Duration.class) {
+            return new StringAdapter<>(new StringFormat<>(Duration.class, Duration::parse));
+        } else if (type == boolean.class || type == Boolean.class) {
+            return new BooleanAdapter();
+        } else if (type == int.class || type == Integer.class) {
+            return new IntegerAdapter(true);
+        } else if (type == long.class || type == Long.class) {
+            return new IntegerAdapter(false);
+        }
+        return null;
+    }
+
+    /** Returns the adapter for a record, or null for a polymorphic record such as a command, which needs a type tag. */
+    private static @Nullable JsonTypeAdapter forRecord(Class<?> type) {
+        if (type == Revision.class) {
+            return new ConvertingAdapter<>(Revision.class, Long.class, Revision::number, Revision::new);
+        }
+        if (type == Node.class) {
+            return new ConvertingAdapter<>(
+                    Node.class, SerializedNode.class, SerializedNode::of, SerializedNode::toNode);
+        }
+        for (Class<?> supertype : type.getInterfaces()) {
+            if (supertype != Comparable.class) {
+                return null;
+            }
+        }
+        RecordComponent[] components = type.getRecordComponents();
+        JsonTypeAdapter[] adapters = new JsonTypeAdapter[components.length];
+        for (int i = 0; i < components.length; i++) {
+            JsonTypeAdapter adapter = of(components[i].getGenericType());
+            if (adapter == null) {
+                return null;
+            }
+            adapters[i] = adapter;
+        }
+        return new RecordAdapter(type, components, adapters);
+    }
+
+    private static void require(JsonParser in, boolean condition, String expected) {
+        if (!condition) {
+            throw new StreamReadException(in, "expected " + expected + ", but got " + in.currentToken());
+        }
+    }
+
+    private static final class BooleanAdapter extends JsonTypeAdapter {
+        @Override
+        Object read(JsonParser in) {
+            boolean value = in.currentToken() == JsonToken.VALUE_TRUE;
+            require(in, value || in.currentToken() == JsonToken.VALUE_FALSE, "true or false");
+            return value;
+        }
+
+        @Override
+        void write(JsonGenerator out, Object value) {
+            out.writeBoolean((Boolean) value);
+        }
+    }
+
+    private static final class IntegerAdapter extends JsonTypeAdapter {
+        private final boolean isInt;
+
+        IntegerAdapter(boolean isInt) {
+            this.isInt = isInt;
+        }
+
+        @Override
+        Object read(JsonParser in) {
+            require(in, in.currentToken() == JsonToken.VALUE_NUMBER_INT, "an integer");
+            if (isInt) {
+                return in.getIntValue();
+            }
+            return in.getLongValue();
+        }
+
+        @Override
+        void write(JsonGenerator out, Object value) {
+            out.writeNumber(((Number) value).longValue());
+        }
+    }
+
+    /** Serializes a value by converting it to another type. */
+    private static final class ConvertingAdapter<T, W> extends JsonTypeAdapter {
+        private final JsonTypeAdapter delegate;
+        private final Function<Object, W> toSerialized;
+        private final Function<Object, T> fromSerialized;
+
+        ConvertingAdapter(
+                Class<T> type, Class<W> serializedType, Function<T, W> toSerialized, Function<W, T> fromSerialized) {
+            delegate = Objects.requireNonNull(of(serializedType));
+            this.toSerialized = toSerialized.compose(type::cast);
+            this.fromSerialized = fromSerialized.compose(serializedType::cast);
+        }
+
+        @Override
+        Object read(JsonParser in) {
+            return create(in, () -> fromSerialized.apply(delegate.read(in)));
+        }
+
+        @Override
+        void write(JsonGenerator out, Object value) {
+            delegate.write(out, toSerialized.apply(value));
+        }
+    }
+
+    private interface ValueFactory {
+        Object create();
+    }
+
+    /** Creates a value and reports validation failures as JSON parse errors. */
+    private static Object create(JsonParser in, ValueFactory factory) {
+        try {
+            return factory.create();
+        } catch (IllegalArgumentException | DateTimeException e) {
+            throw new StreamReadException(in, String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    private static final class StringAdapter<T> extends JsonTypeAdapter {
+        private final StringFormat<T> format;
+
+        StringAdapter(StringFormat<T> format) {
+            this.format = format;
+        }
+
+        @Override
+        Object read(JsonParser in) {
+            require(in, in.currentToken() == JsonToken.VALUE_STRING, "a string");
+            return create(in, () -> format.parse().apply(in.getString()));
+        }
+
+        @Override
+        void write(JsonGenerator out, Object value) {
+            out.writeString(format.format().apply(format.type().cast(value)));
+        }
+    }
+
+    private static final class EnumAdapter extends JsonTypeAdapter {
+        private final Object[] constants;
+
+        EnumAdapter(Object[] constants) {
+            this.constants = constants;
+        }
+
+        @Override
+        Object read(JsonParser in) {
+            require(in, in.currentToken() == JsonToken.VALUE_STRING, "a string");
+            for (Object constant : constants) {
+                if (constant.toString().equals(in.getString())) {
+                    return constant;
+                }
+            }
+            throw new StreamReadException(in, "unknown enum constant " + in.getString());
+        }
+
+        @Override
+        void write(JsonGenerator out, Object value) {
+            out.writeString(value.toString());
+        }
+    }
+
+    private interface CollectionFactory {
+        Collection<Object> create();
+    }
+
+    /** Serializes a list, sorted set or array as a JSON array. */
+    private static final class CollectionAdapter extends JsonTypeAdapter {
+        private final JsonTypeAdapter element;
+        private final @Nullable CollectionFactory collectionFactory;
+        private final @Nullable Class<?> arrayComponentType;
+
+        /**
+         * Creates an adapter for a collection or array whose elements use the given adapter.
+         *
+         * @param collectionFactory creates the collection; null for a list or array
+         * @param arrayComponentType the element type of an array; otherwise null
+         */
+        CollectionAdapter(
+                JsonTypeAdapter element,
+                @Nullable CollectionFactory collectionFactory,
+                @Nullable Class<?> arrayComponentType) {
+            this.element = element;
+            this.collectionFactory = collectionFactory;
+            this.arrayComponentType = arrayComponentType;
+        }
+
+        @Override
+        Object read(JsonParser in) {
+            require(in, in.currentToken() == JsonToken.START_ARRAY, "an array");
+            Collection<Object> values = collectionFactory == null ? new ArrayList<>() : collectionFactory.create();
+            while (in.nextToken() != JsonToken.END_ARRAY) {
+                values.add(element.read(in));
+            }
+            return arrayComponentType == null
+                    ? values
+                    : values.toArray((Object[]) Array.newInstance(arrayComponentType, 0));
+        }
+
+        @Override
+        void write(JsonGenerator out, Object value) {
+            out.writeStartArray();
+            for (Object item : value instanceof Object[] array ? List.of(array) : (Collection<?>) value) {
+                element.write(out, item);
+            }
+            out.writeEndArray();
+        }
+    }
+
+    /** Serializes a record as a JSON object, with components in declaration order and nulls omitted. */
+    private static final class RecordAdapter extends JsonTypeAdapter {
+        private final RecordComponent[] components;
+        private final JsonTypeAdapter[] adapters;
+        private final Field[] fields;
+        private final Map<String, Integer> indexByName = new HashMap<>();
+        private final Constructor<?> constructor;
+
+        RecordAdapter(Class<?> type, RecordComponent[] components, JsonTypeAdapter[] adapters) {
+            this.components = components;
+            this.adapters = adapters;
+            fields = new Field[components.length];
+            Class<?>[] types = new Class<?>[components.length];
+            try {
+                for (int i = 0; i < components.length; i++) {
+                    types[i] = components[i].getType();
+                    indexByName.put(components[i].getName(), i);
+                    fields[i] = type.getDeclaredField(components[i].getName());
+                    fields[i].setAccessible(true);
+                }
+                constructor = type.getDeclaredConstructor(types);
+                constructor.setAccessible(true);
+            } catch (NoSuchFieldException | NoSuchMethodException e) {
+                throw new IllegalStateException("record is missing a component field or its canonical constructor", e);
+            }
+        }
+
+        @Override
+        Object read(JsonParser in) {
+            require(in, in.currentToken() == JsonToken.START_OBJECT, "an object");
+            @Nullable Object[] values = new @Nullable Object[components.length];
+            boolean[] seen = new boolean[components.length];
+            for (String name = in.nextName(); name != null; name = in.nextName()) {
+                Integer index = indexByName.get(name);
+                if (index == null && in instanceof JsonRecordCodec.LenientParser) {
+                    in.nextToken();
+                    in.skipChildren();
+                    continue;
+                }
+                if (index == null || seen[index]) {
+                    throw new StreamReadException(in, "unknown or duplicate field '" + name + "'");
+                }
+                seen[index] = true;
+                if (in.nextToken() != JsonToken.VALUE_NULL) {
+                    values[index] = adapters[index].read(in);
+                }
+            }
+            require(in, in.currentToken() == JsonToken.END_OBJECT, "the end of the object");
+            for (int i = 0; i < components.length; i++) {
+                require(
+                        in,
+                        values[i] != null || !components[i].getType().isPrimitive(),
+                        "'" + components[i].getName() + "'");
+            }
+            try {
+                return constructor.newInstance(values);
+            } catch (InvocationTargetException e) {
+                throw new StreamReadException(in, String.valueOf(e.getCause()), e.getCause());
+            } catch (ReflectiveOperationException e) {
+                throw new IllegalStateException("cannot instantiate record", e);
+            }
+        }
+
+        @Override
+        void write(JsonGenerator out, Object value) {
+            out.writeStartObject();
+            for (int i = 0; i < components.length; i++) {
+                Object component = componentValue(value, i);
+                if (component != null) {
+                    out.writeName(components[i].getName());
+                    adapters[i].write(out, component);
+                }
+            }
+            out.writeEndObject();
+        }
+
+        private @Nullable Object componentValue(Object value, int index) {
+            try {
+                return fields[index].get(value);
+            } catch (IllegalAccessException e) {
+                throw new IllegalStateException("cannot access record field", e);
+            }
+        }
+    }
+}

@@ -1,0 +1,202 @@
+package io.wgfabric.core.presence;
+
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.PublishedNetmap;
+import io.wgfabric.core.wire.Heartbeat;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects nodes whose netmap differs (has drifted) from the replicated state. A compromised manager can sign arbitrary
+ * netmaps or withhold genuine ones, so every manager checks the digest that nodes report in their heartbeats. Direct
+ * heartbeats are tracked separately from those gossiped by other managers, which may lie. Thread-safe.
+ */
+public final class NetmapDriftDetector {
+    /** How long a node's netmap may be outdated or wrong before this is reported: three heartbeat intervals. */
+    public static final Duration GRACE_PERIOD = NodePresenceTracker.HEARTBEAT_INTERVAL.multipliedBy(3);
+
+    private static final Logger LOGGER = System.getLogger(NetmapDriftDetector.class.getName());
+
+    /**
+     * The node that a heartbeat describes, and whether it arrived directly or through another manager.
+     *
+     * @param direct whether the heartbeat came directly from the node
+     */
+    private record ReportSource(NodeId node, boolean direct) {}
+
+    /**
+     * A difference between a node's netmap and the expected one.
+     *
+     * @param since when the mismatch was first seen
+     * @param reported whether it has outlasted the grace period and been reported
+     */
+    private record Mismatch(Instant since, String description, boolean reported) {}
+
+    /**
+     * A netmap version that this manager has published.
+     *
+     * @param since when this manager first published the version
+     */
+    private record PublishedVersion(StateVersion version, Instant since) {}
+
+    /** Recently published netmap versions. Thread-safe. */
+    private static final class VersionHistory {
+        /**
+         * The recently published netmap versions, oldest first. The first is the latest that every node should have by
+         * now, or soon will.
+         */
+        private final Deque<PublishedVersion> versions = new ArrayDeque<>();
+
+        /** Returns the netmap version that every node should have received by now. */
+        synchronized StateVersion expectedVersion(StateVersion latest, Instant now) {
+            PublishedVersion last = versions.peekLast();
+            if (last == null || last.version().isBefore(latest)) {
+                versions.addLast(new PublishedVersion(latest, now));
+            }
+            PublishedVersion oldest = versions.removeFirst();
+            while (!versions.isEmpty()
+                    && !versions.getFirst().since().plus(GRACE_PERIOD).isAfter(now)) {
+                oldest = versions.removeFirst();
+            }
+            versions.addFirst(oldest);
+            return oldest.since().plus(GRACE_PERIOD).isAfter(now) ? StateVersion.NONE : oldest.version();
+        }
+    }
+
+    private final Map<ReportSource, Mismatch> mismatches = new ConcurrentHashMap<>();
+    private final Map<NodeId, Long> rejectionTotals = new ConcurrentHashMap<>();
+    private final LongAdder driftCount = new LongAdder();
+    private final LongAdder rejectedCount = new LongAdder();
+
+    /** The version history of the shared netmap. */
+    private final VersionHistory sharedHistory = new VersionHistory();
+
+    private final Map<NodeId, VersionHistory> spokeHistories = new ConcurrentHashMap<>();
+
+    /**
+     * Compares the netmap reported in a heartbeat with the one that this manager has signed.
+     *
+     * @param direct whether the heartbeat came directly from the node
+     * @param published the netmap that this manager has signed for the node
+     * @param stateVersion the state version up to which {@code published} is known to be current
+     */
+    public void onHeartbeat(
+            NodeId node,
+            Heartbeat heartbeat,
+            boolean direct,
+            PublishedNetmap published,
+            StateVersion stateVersion,
+            Instant now) {
+        Netmap.SpokeConfig spoke = published.netmap().spoke();
+        VersionHistory history = spoke == null
+                ? sharedHistory
+                : spokeHistories.computeIfAbsent(spoke.receiver(), id -> new VersionHistory());
+        StateVersion expected = history.expectedVersion(published.stateVersion(), now);
+        ReportSource source = new ReportSource(node, direct);
+        if (direct) {
+            count(node, heartbeat.refused());
+        }
+        Bytes digest = heartbeat.digest();
+        if (digest == null) {
+            mismatches.remove(source);
+            return;
+        }
+        StateVersion applied = new StateVersion(heartbeat.epoch(), heartbeat.applied());
+        if (stateVersion.isBefore(applied)) {
+            // This manager is behind the node and cannot check its netmap.
+            return;
+        }
+        // Managers sample the state at different times, so the node may have the latest content under an earlier
+        // revision.
+        boolean sameEpoch = applied.epoch() == published.stateVersion().epoch();
+        boolean upToDate = sameEpoch && digest.equals(published.digest());
+        Optional<Bytes> expectedDigest =
+                upToDate ? Optional.of(digest) : sameEpoch ? published.digestAt(applied.revision()) : Optional.empty();
+        if (expectedDigest.isPresent() && !expectedDigest.get().equals(digest)) {
+            recordMismatch(source, "its netmap at " + applied + " differs from this manager's", now);
+        } else if (!upToDate && applied.isBefore(expected)) {
+            recordMismatch(source, "its netmap is at " + applied + " but should be at " + expected, now);
+        } else if (expectedDigest.isPresent()) {
+            Mismatch resolved = mismatches.remove(source);
+            if (resolved != null && resolved.reported()) {
+                LOGGER.log(Level.INFO, "Netmap of node {0} matches the cluster state again", node);
+            }
+        }
+    }
+
+    private void recordMismatch(ReportSource source, String description, Instant now) {
+        Mismatch mismatch = mismatches.merge(
+                source,
+                new Mismatch(now, description, false),
+                (previous, ignored) -> new Mismatch(previous.since(), description, previous.reported()));
+        if (!mismatch.reported() && !mismatch.since().plus(GRACE_PERIOD).isAfter(now)) {
+            mismatches.put(source, new Mismatch(mismatch.since(), description, true));
+            driftCount.increment();
+            LOGGER.log(
+                    Level.WARNING,
+                    "Netmap drift on node {0}: {1}, for {2} s. Check its connection to"
+                            + " the managers; if that works, a manager may be compromised",
+                    source.node(),
+                    description,
+                    GRACE_PERIOD.toSeconds());
+        }
+    }
+
+    private void count(NodeId node, @Nullable Long total) {
+        if (total == null) {
+            return;
+        }
+        Long previous = rejectionTotals.put(node, total);
+        long increase = previous == null || total < previous ? total : total - previous;
+        rejectedCount.add(increase);
+        if (increase > 0 && (previous == null || previous == 0 || total < previous)) {
+            LOGGER.log(
+                    Level.WARNING,
+                    "Node {0} has rejected {1} netmaps: a manager or an on-path attacker is sending"
+                            + " modified, stale or foreign netmaps; see the agent log on that node",
+                    node,
+                    total);
+        }
+    }
+
+    /** Returns a description of a persistent mismatch in a node's netmap, or null if none is known. */
+    public @Nullable String describe(NodeId node) {
+        for (boolean direct : new boolean[] {true, false}) {
+            Mismatch mismatch = mismatches.get(new ReportSource(node, direct));
+            if (mismatch != null && mismatch.reported()) {
+                return mismatch.description();
+            }
+        }
+        return null;
+    }
+
+    /** Returns the number of times that a node's netmap was found to differ persistently from the expected one. */
+    public long count() {
+        return driftCount.sum();
+    }
+
+    /** Returns the number of rejected netmaps that nodes have reported to this manager. */
+    public long rejectedCount() {
+        return rejectedCount.sum();
+    }
+
+    /** Discards the data of nodes that are no longer members. */
+    public void retain(Predicate<NodeId> isMember) {
+        mismatches.keySet().removeIf(source -> !isMember.test(source.node()));
+        rejectionTotals.keySet().removeIf(node -> !isMember.test(node));
+        spokeHistories.keySet().removeIf(node -> !isMember.test(node));
+    }
+}

@@ -1,0 +1,399 @@
+package io.wgfabric.core.presence;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.log.ReplicatedLog;
+import io.wgfabric.core.wire.DeviceTunnelReport;
+import io.wgfabric.core.wire.Heartbeat;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.type.TypeReference;
+
+/**
+ * Tracks which nodes are online, based on the heartbeats that reach any manager. Each manager keeps its own table and
+ * gossips it to the others, bypassing the Raft log. Gossip carries ages rather than timestamps, so clock skew does not
+ * matter. Thread-safe.
+ */
+public final class NodePresenceTracker {
+    /** The interval between a node's liveness signals: heartbeats or acknowledgments on its netmap stream. */
+    public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(5);
+
+    /**
+     * The heartbeat interval of an idle node whose netmap update stream already shows that it is alive. It is below the
+     * manager's 30 s idle connection timeout.
+     */
+    public static final Duration IDLE_HEARTBEAT_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(5);
+
+    /** The heartbeat interval of a router or gateway that has a standby to fail over to. */
+    public static final Duration FAILOVER_HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
+    /** The time without a heartbeat after which a node is suspect. */
+    public static final Duration SUSPECT_AFTER = Duration.ofSeconds(11);
+    /**
+     * The time without a heartbeat after which a node is offline. All managers detect a disconnected node within 15 s.
+     */
+    public static final Duration OFFLINE_AFTER = Duration.ofSeconds(14);
+
+    /** The maximum number of heartbeats in one gossip datagram. */
+    private static final int BATCH_SIZE = 400;
+
+    /** The maximum number of nodes whose tunnel reports are sent in one gossip datagram. */
+    private static final int PAIRS_BATCH_SIZE = 500;
+
+    public enum Status {
+        ONLINE,
+        SUSPECT,
+        OFFLINE
+    }
+
+    /**
+     * A heartbeat that is gossiped to other managers.
+     *
+     * @param ageMillis the heartbeat's age when the datagram was sent
+     * @param runMillis how long heartbeats had been arriving without a gap
+     * @param by the manager that received it; null for the sender
+     * @param from the source address seen by that manager; null if there is none
+     */
+    record HeartbeatGossip(
+            NodeId node,
+            long ageMillis,
+            long runMillis,
+            @Nullable String by,
+            @Nullable String from,
+            Heartbeat heartbeat) {
+        HeartbeatGossip {
+            Objects.requireNonNull(node);
+            Objects.requireNonNull(heartbeat);
+        }
+    }
+
+    /**
+     * A subset of one node's tunnel status reports, as gossiped to other managers. These are gossiped separately so
+     * that older managers can still parse the heartbeats.
+     *
+     * @param ageMillis the reports' age when the datagram was sent
+     */
+    record PairGossip(NodeId node, long ageMillis, List<TunnelReport> pairs) {
+        PairGossip {
+            Objects.requireNonNull(node);
+            if (pairs.size() > Heartbeat.MAX_PAIRS) {
+                throw new IllegalArgumentException("gossip message has more pair reports than a heartbeat allows");
+            }
+            pairs = List.copyOf(pairs);
+        }
+    }
+
+    /** A gossip datagram with the tunnel status reports of several nodes. */
+    record PairsDatagram(List<PairGossip> nodes) {
+        PairsDatagram {
+            nodes = List.copyOf(nodes);
+        }
+    }
+
+    /** Tunnel status reports and their arrival time by this manager's clock. */
+    private record TimedPairReports(Instant at, List<TunnelReport> pairs) {}
+
+    /**
+     * A node's latest heartbeat and its time by this manager's clock.
+     *
+     * @param since the start of the current run of heartbeats without an offline gap
+     * @param by the Raft member ID of the manager that received it; null for this manager
+     * @param from the source address seen by that manager; null for a manager's own heartbeat
+     */
+    public record LastHeartbeat(
+            Instant at,
+            Instant since,
+            @Nullable String by,
+            @Nullable String from,
+            Heartbeat heartbeat) {
+
+        /**
+         * Merges two heartbeat records of one node, keeping the newer heartbeat. The earlier start time is kept if the
+         * node was not offline in between.
+         */
+        private static LastHeartbeat merged(LastHeartbeat a, LastHeartbeat b) {
+            LastHeartbeat later = a.at.isBefore(b.at) ? b : a;
+            LastHeartbeat earlier = a.at.isBefore(b.at) ? a : b;
+            boolean contiguous = !later.since.isAfter(earlier.at.plus(OFFLINE_AFTER));
+            return contiguous && earlier.since.isBefore(later.since)
+                    ? new LastHeartbeat(later.at, earlier.since, later.by, later.from, later.heartbeat)
+                    : later;
+        }
+    }
+
+    /**
+     * A device's latest WireGuard handshake with any gateway.
+     *
+     * @param at the time of the report
+     */
+    public record DeviceSession(NodeId gateway, Instant at, DeviceTunnelReport report) {
+        /** The lifetime of a WireGuard session (REJECT_AFTER_TIME). */
+        private static final Duration SESSION_LIFETIME = Duration.ofMinutes(3);
+
+        public Instant handshake() {
+            return at.minusMillis(report.handshakeMillis());
+        }
+
+        public boolean isLive(Instant now) {
+            return handshake().plus(SESSION_LIFETIME).isAfter(now);
+        }
+
+        private static DeviceSession newer(DeviceSession a, DeviceSession b) {
+            boolean isNewer = a.gateway.equals(b.gateway)
+                    ? b.at.isAfter(a.at)
+                    : b.handshake().isAfter(a.handshake());
+            return isNewer ? b : a;
+        }
+    }
+
+    private static final TypeReference<List<HeartbeatGossip>> GOSSIP_LIST_TYPE = new TypeReference<>() {};
+
+    private final Map<NodeId, LastHeartbeat> heartbeats = new ConcurrentHashMap<>();
+    private final Map<NodeId, LastHeartbeat> pendingGossip = new ConcurrentHashMap<>();
+    private final Map<NodeId, TimedPairReports> pendingPairGossip = new ConcurrentHashMap<>();
+    private final Map<NodeId, DeviceSession> deviceSessions = new ConcurrentHashMap<>();
+    private final TunnelReportTable pairs;
+
+    /**
+     * The time at which this manager began waiting for each node that has not sent a heartbeat yet. The node's silence
+     * counts from then.
+     */
+    private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
+
+    private final InstantSource clock;
+    private final Instant startedAt;
+    private volatile boolean receivedGossip;
+
+    /**
+     * Creates a tracker that has received no heartbeats yet.
+     *
+     * @param clock a monotonic clock, so that setting the wall clock cannot mark nodes offline
+     */
+    public NodePresenceTracker(InstantSource clock) {
+        this.clock = clock;
+        startedAt = clock.instant();
+        pairs = new TunnelReportTable(startedAt);
+    }
+
+    /** Returns the current time on the clock that all timestamps of this class use. */
+    public Instant now() {
+        return clock.instant();
+    }
+
+    /** Records a local heartbeat, which has no source address. */
+    public void recordHeartbeat(NodeId node, Heartbeat heartbeat) {
+        recordHeartbeat(node, null, heartbeat);
+    }
+
+    /** Records a heartbeat that this manager received from an address. */
+    public void recordHeartbeat(NodeId node, @Nullable String from, Heartbeat heartbeat) {
+        Instant now = clock.instant();
+        LastHeartbeat merged = merge(node, new LastHeartbeat(now, now, null, from, heartbeat.withoutPairs()));
+        pendingGossip.put(node, merged);
+        List<TunnelReport> reports = heartbeat.pairs();
+        if (reports != null && !reports.isEmpty()) {
+            pairs.record(node, now, reports, this::isKnown);
+            pendingPairGossip.put(node, new TimedPairReports(now, reports));
+        }
+    }
+
+    /**
+     * Records a liveness signal other than a heartbeat. The content of the last heartbeat remains current.
+     *
+     * @param age the time since the node was known to be alive
+     */
+    public void confirmAlive(NodeId node, Duration age) {
+        Instant at = clock.instant().minus(age);
+        LastHeartbeat renewed = heartbeats.computeIfPresent(
+                node,
+                (id, last) ->
+                        LastHeartbeat.merged(last, new LastHeartbeat(at, at, null, last.from(), last.heartbeat())));
+        if (renewed != null) {
+            pendingGossip.put(node, renewed);
+        }
+    }
+
+    /** Returns whether a node is tracked, because it has sent a heartbeat or its liveness has been queried. */
+    private boolean isKnown(NodeId node) {
+        return heartbeats.containsKey(node) || missingSince.containsKey(node);
+    }
+
+    /** Returns a node's tunnel status reports, sorted by peer ID, with current handshake ages. */
+    public List<TunnelReport> pairs(NodeId node) {
+        return pairs.reportsOf(node, clock.instant());
+    }
+
+    private LastHeartbeat merge(NodeId node, LastHeartbeat latest) {
+        missingSince.remove(node);
+        Heartbeat.ForwardingReport carrying = latest.heartbeat().carrying();
+        if (carrying != null) {
+            carrying.devices()
+                    .forEach(report -> deviceSessions.merge(
+                            report.device(), new DeviceSession(node, latest.at(), report), DeviceSession::newer));
+        }
+        return Objects.requireNonNull(heartbeats.merge(node, latest, LastHeartbeat::merged));
+    }
+
+    /** Returns a device's latest handshake, or empty if no gateway has reported one. */
+    public Optional<DeviceSession> deviceSession(NodeId device) {
+        return Optional.ofNullable(deviceSessions.get(device));
+    }
+
+    public Optional<LastHeartbeat> last(NodeId node) {
+        return Optional.ofNullable(heartbeats.get(node));
+    }
+
+    /**
+     * Returns whether a node is online, suspect or offline. A node without any heartbeat is suspect until the offline
+     * timeout elapses, so that neither a manager restart nor a recent join marks it offline.
+     */
+    public Status status(NodeId node) {
+        boolean seen = heartbeats.containsKey(node);
+        Duration silence = silence(node);
+        if (silence.compareTo(OFFLINE_AFTER) >= 0) {
+            return Status.OFFLINE;
+        }
+        return seen && silence.compareTo(SUSPECT_AFTER) < 0 ? Status.ONLINE : Status.SUSPECT;
+    }
+
+    /** Returns whether a node runs a WireGuard tunnel. This is assumed until its first heartbeat. */
+    public boolean hasTunnel(NodeId node) {
+        return last(node)
+                .filter(last -> last.heartbeat().backend().equals(Heartbeat.NO_TUNNEL))
+                .isEmpty();
+    }
+
+    public boolean isOffline(NodeId node) {
+        return status(node) == Status.OFFLINE;
+    }
+
+    /** Returns the time of a node's last heartbeat or, if it has sent none, when it was first queried. */
+    public Instant silentSince(NodeId node) {
+        LastHeartbeat last = heartbeats.get(node);
+        return last == null ? missingSince.computeIfAbsent(node, id -> clock.instant()) : last.at();
+    }
+
+    /** Returns how long a node has been silent, counting at most from when this manager started tracking it. */
+    public Duration silence(NodeId node) {
+        return Duration.between(silentSince(node), clock.instant());
+    }
+
+    /** Discards the data of nodes that are no longer members. */
+    public void retain(Predicate<NodeId> isMember) {
+        heartbeats.keySet().removeIf(node -> !isMember.test(node));
+        pendingGossip.keySet().removeIf(node -> !isMember.test(node));
+        missingSince.keySet().removeIf(node -> !isMember.test(node));
+        pendingPairGossip.keySet().removeIf(node -> !isMember.test(node));
+        deviceSessions.keySet().removeIf(node -> !isMember.test(node));
+        pairs.retain(isMember);
+    }
+
+    /**
+     * Broadcasts the heartbeats received since the last call. A newly started manager also requests the others' full
+     * tables.
+     */
+    public void gossip(ReplicatedLog log) {
+        Instant now = clock.instant();
+        if (!receivedGossip && Duration.between(startedAt, now).compareTo(OFFLINE_AFTER) < 0) {
+            log.broadcast(encode(List.of()));
+        }
+        List<HeartbeatGossip> batch = new ArrayList<>();
+        for (NodeId node : List.copyOf(pendingGossip.keySet())) {
+            LastHeartbeat last = pendingGossip.remove(node);
+            if (last != null) {
+                batch.add(new HeartbeatGossip(
+                        node,
+                        Duration.between(last.at(), now).toMillis(),
+                        Duration.between(last.since(), last.at()).toMillis(),
+                        last.by(),
+                        last.from(),
+                        last.heartbeat()));
+            }
+            if (batch.size() == BATCH_SIZE) {
+                log.broadcast(encode(batch));
+                batch.clear();
+            }
+        }
+        if (!batch.isEmpty()) {
+            log.broadcast(encode(batch));
+        }
+        gossipPairs(log, now);
+    }
+
+    private void gossipPairs(ReplicatedLog log, Instant now) {
+        List<PairGossip> batch = new ArrayList<>();
+        for (NodeId node : List.copyOf(pendingPairGossip.keySet())) {
+            TimedPairReports reports = pendingPairGossip.remove(node);
+            if (reports != null) {
+                batch.add(
+                        new PairGossip(node, Duration.between(reports.at(), now).toMillis(), reports.pairs()));
+            }
+            if (batch.size() == PAIRS_BATCH_SIZE) {
+                log.broadcast(encode(new PairsDatagram(batch)));
+                batch.clear();
+            }
+        }
+        if (!batch.isEmpty()) {
+            log.broadcast(encode(new PairsDatagram(batch)));
+        }
+    }
+
+    private static byte[] encode(Object batch) {
+        return Json.mapper().writeValueAsBytes(batch);
+    }
+
+    /**
+     * Merges gossip from another manager. An empty list requests the full table. Malformed datagrams are dropped, since
+     * another follows shortly.
+     */
+    public void onGossip(String sender, byte[] datagram) {
+        if (datagram.length > 0 && datagram[0] == '{') {
+            onPairGossip(datagram);
+            return;
+        }
+        List<HeartbeatGossip> batch;
+        try {
+            batch = Json.mapper().readValue(datagram, GOSSIP_LIST_TYPE);
+        } catch (JacksonException | IllegalArgumentException e) {
+            return;
+        }
+        if (batch.isEmpty()) {
+            pendingGossip.putAll(heartbeats);
+            return;
+        }
+        receivedGossip = true;
+        Instant now = clock.instant();
+        for (HeartbeatGossip entry : batch) {
+            Instant at = now.minusMillis(Math.max(0, entry.ageMillis()));
+            Instant since = at.minusMillis(Math.max(0, entry.runMillis()));
+            String by = entry.by() == null ? sender : entry.by();
+            var unused = merge(entry.node(), new LastHeartbeat(at, since, by, entry.from(), entry.heartbeat()));
+        }
+    }
+
+    private void onPairGossip(byte[] datagram) {
+        PairsDatagram batch;
+        try {
+            batch = Json.mapper().readValue(datagram, PairsDatagram.class);
+        } catch (JacksonException | IllegalArgumentException e) {
+            return;
+        }
+        Instant now = clock.instant();
+        for (PairGossip entry : batch.nodes()) {
+            if (isKnown(entry.node())) {
+                pairs.record(
+                        entry.node(), now.minusMillis(Math.max(0, entry.ageMillis())), entry.pairs(), this::isKnown);
+            }
+        }
+    }
+}

@@ -1,0 +1,576 @@
+package io.wgfabric.core.codec;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.Event;
+import io.wgfabric.api.Outcome;
+import io.wgfabric.api.Rejection;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.OperatorId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.TokenId;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.DnsRecord;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.PortRange;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
+import io.wgfabric.api.node.DeviceSpec;
+import io.wgfabric.api.node.GatewaySettings;
+import io.wgfabric.api.node.InterfaceSlot;
+import io.wgfabric.api.node.KeyRotation;
+import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.policy.AccessRule;
+import io.wgfabric.api.policy.Selector;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.IdentityProvider;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.api.security.PresharedKeyState;
+import io.wgfabric.api.security.SigningKeyGenerations;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.core.access.FilterRule;
+import io.wgfabric.core.crypto.CaCertificate;
+import io.wgfabric.core.netmap.DigestedNetmap;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.NetmapDelta;
+import io.wgfabric.core.state.CommandRegistry;
+import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.state.TestStateMachine;
+import io.wgfabric.core.state.model.CommandEnvelope;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sample commands, netmaps and other objects whose encodings are compared with the golden files. A new command needs
+ * one entry in {@link #commands()} with every field set, and another with every nullable field null.
+ */
+public final class GoldenFileFixtures {
+    public static final Instant TIME = Instant.parse("2026-01-02T03:04:05.678Z");
+    public static final Instant LATER = Instant.parse("2026-01-02T04:04:05Z");
+    public static final NodeId NODE = NodeId.of(0x0123_4567_89ab_cdefL);
+    public static final TokenId TOKEN = TokenId.of(0x1122_3344_5566_7788L);
+    public static final IdentityProvider PROVIDER = new IdentityProvider(
+            "https://id.example.net/realms/staff",
+            "fabric",
+            List.of("openid", "profile"),
+            "groups",
+            new TreeMap<>(Map.of("network", Operator.AccessLevel.ADMIN)),
+            Duration.ofMinutes(5));
+
+    public static final Operator OPERATOR =
+            new Operator(OperatorId.of(7), "admin", Operator.AccessLevel.ADMIN, bytes(32, 0x51));
+    public static final NodeKeys KEYS = new NodeKeys(key(1), key(2));
+    public static final NodeEndpoints ENDPOINTS =
+            new NodeEndpoints(List.of(Address.parse("192.0.2.1"), Address.parse("2001:db8::1")), 51820, 51821);
+    private static final NodeEndpoints REFLEXIVE = new NodeEndpoints(
+            List.of(Address.parse("10.1.2.3")),
+            51820,
+            51821,
+            new NodeEndpoints.ReflexiveCandidate(Endpoint.parse("192.0.2.9:40001"), true));
+    public static final ManagerEndpoints SERVICES = new ManagerEndpoints("m1.example.net:7443", "m1.example.net:7800");
+
+    private static final ManagerEndpoints LEVEL_SERVICES =
+            new ManagerEndpoints("m1.example.net:7443", "m1.example.net:7800", 2, null);
+    private static final ManagerEndpoints KEY_SERVICES =
+            new ManagerEndpoints("m1.example.net:7443", "m1.example.net:7800", 2, bytes(65, 0x65));
+
+    /** An access policy that uses every form of selector and port range. */
+    public static final AccessPolicy POLICY = new AccessPolicy(
+            new TreeMap<>(Map.of("db", List.of(Selector.parse("tag:db"), Selector.parse("node:db-1")))),
+            List.of(
+                    new AccessRule(
+                            List.of(Selector.parse("tag:web"), Selector.parse("role:manager")),
+                            List.of(Selector.parse("db"), Selector.parse("192.168.7.0/24")),
+                            List.of(
+                                    PortRange.parse("tcp/5432"),
+                                    PortRange.parse("udp/8000-8100"),
+                                    PortRange.parse("icmp"))),
+                    new AccessRule(List.of(Selector.ANY), List.of(Selector.INTERNET), null)),
+            List.of(
+                    new AccessPolicy.AccessTest(
+                            Selector.parse("tag:web"),
+                            Selector.parse("db"),
+                            List.of(PortRange.parse("tcp/5432")),
+                            List.of(PortRange.parse("tcp/22"))),
+                    new AccessPolicy.AccessTest(Selector.ANY, Selector.ANY, null, null)));
+
+    public static final DnsSettings DNS = new DnsSettings(
+            "corp.example",
+            List.of(new DnsRecord(new NodeName("db"), "10.80.0.9"), new DnsRecord(new NodeName("www"), "web-1")));
+
+    private static final DnsSettings.Upstream UPSTREAM =
+            new DnsSettings.Upstream("corp.example", List.of(Endpoint.parse("10.3.1.53:53")));
+
+    public static final GatewaySettings GATEWAYS =
+            new GatewaySettings(TestStateMachine.key(8), "vpn.example.org", 51_822, List.of(Address.parse("10.8.0.1")));
+
+    private GoldenFileFixtures() {}
+
+    static Bytes bytes(int length, int value) {
+        byte[] bytes = new byte[length];
+        Arrays.fill(bytes, (byte) value);
+        return Bytes.of(bytes);
+    }
+
+    public static PublicKey key(int value) {
+        return PublicKey.of(bytes(PublicKey.BYTES, value).toArray());
+    }
+
+    /** Returns the commands by golden file name, which is the type tag plus a variant suffix. */
+    static Map<String, Command> commands() {
+        SortedMap<String, Bytes> secrets = new TreeMap<>();
+        secrets.put("authority-key", bytes(40, 0x61));
+        secrets.put("token-key", bytes(41, 0x62));
+        SortedMap<String, Bytes> publicKeys = new TreeMap<>();
+        publicKeys.put("token-key", bytes(44, 0x63));
+        Map<String, Command> commands = new LinkedHashMap<>();
+        commands.put(
+                "bootstrap-cluster-1",
+                new InternalCommand.BootstrapCluster(
+                        ClusterId.of(3),
+                        List.of(Prefix.parse("10.80.0.0/16"), Prefix.parse("fd00:80::/64")),
+                        bytes(50, 0x64),
+                        secrets,
+                        publicKeys,
+                        OPERATOR));
+        commands.put(
+                "create-token-1",
+                new InternalCommand.CreateToken(
+                        TOKEN,
+                        Role.PEER,
+                        TIME,
+                        Duration.ofMinutes(90),
+                        5,
+                        new TreeSet<>(List.of("blue", "edge")),
+                        Address.parse("10.80.0.9"),
+                        true));
+        commands.put(
+                "create-token-1-nulls",
+                new InternalCommand.CreateToken(
+                        TOKEN, Role.MGMT, null, Duration.ofHours(1), 0, new TreeSet<>(), null, false));
+        commands.put(
+                "create-token-1-approval",
+                new InternalCommand.CreateToken(
+                        TOKEN,
+                        Role.PEER,
+                        null,
+                        Duration.ofHours(1),
+                        0,
+                        new TreeSet<>(),
+                        null,
+                        true,
+                        true,
+                        Duration.ofMinutes(20)));
+        commands.put("revoke-token-1", new Command.RevokeToken(TOKEN, true));
+        commands.put(
+                "join-node-1",
+                new InternalCommand.JoinNode(TOKEN, NODE, Role.MGMT, new NodeName("m1"), KEYS, ENDPOINTS, SERVICES));
+        commands.put(
+                "join-node-1-level",
+                new InternalCommand.JoinNode(
+                        TOKEN, NODE, Role.MGMT, new NodeName("m1"), KEYS, ENDPOINTS, LEVEL_SERVICES));
+        commands.put(
+                "join-node-1-key",
+                new InternalCommand.JoinNode(
+                        TOKEN, NODE, Role.MGMT, new NodeName("m1"), KEYS, ENDPOINTS, KEY_SERVICES));
+        commands.put("update-node-1-key", new InternalCommand.UpdateNode(NODE, ENDPOINTS, KEY_SERVICES));
+        commands.put("update-node-1-level", new InternalCommand.UpdateNode(NODE, ENDPOINTS, LEVEL_SERVICES));
+        commands.put(
+                "join-node-1-nulls", new InternalCommand.JoinNode(null, NODE, Role.PEER, null, KEYS, ENDPOINTS, null));
+        commands.put("update-node-1", new InternalCommand.UpdateNode(NODE, ENDPOINTS, SERVICES));
+        commands.put("update-node-1-nulls", new InternalCommand.UpdateNode(NODE, ENDPOINTS, null));
+        commands.put("update-node-1-reflexive", new InternalCommand.UpdateNode(NODE, REFLEXIVE, null));
+        commands.put("remove-node-1", new Command.RemoveNode(NODE, "left; \"quoted\", ü"));
+        commands.put("quarantine-node-1", new Command.QuarantineNode(NODE, "lost"));
+        commands.put("quarantine-node-1-period", new Command.QuarantineNode(NODE, "lost", Duration.ofHours(2)));
+        commands.put("release-node-1", new Command.ReleaseNode(NODE));
+        commands.put("rotate-node-key-1", new Command.RotateNodeKey(NODE));
+        commands.put("publish-key-1", new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, key(3)));
+        commands.put("advance-rotation-1", new InternalCommand.AdvanceRotation(NODE, KeyRotation.Phase.MOVE_OUT, true));
+        commands.put(
+                "record-refusal-1", new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_MALFORMED, 1234));
+        commands.put("raise-level-1", new InternalCommand.RaiseLevel(2));
+        commands.put("recover-cluster-1", new InternalCommand.RecoverCluster(2, NODE, "two disks died"));
+        commands.put(
+                "rotate-sealing-key-1",
+                new InternalCommand.RotateSealingKey(
+                        2, secrets, new TreeMap<>(Map.of(NODE, bytes(114, 0x66), NodeId.of(9), bytes(114, 0x67)))));
+        commands.put("add-pool-1", new Command.AddPool(Prefix.parse("10.81.0.0/16")));
+        commands.put(
+                "reserve-address-1", new Command.ReserveAddress(Address.parse("fd00:80::5"), new NodeName("db-1")));
+        commands.put("release-address-1", new Command.ReleaseAddress(Address.parse("10.80.0.5")));
+        commands.put("create-operator-1", new Command.CreateOperator(OPERATOR));
+        commands.put(
+                "rotate-signing-key-1",
+                new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, 2, 1, bytes(60, 0x68), bytes(44, 0x69)));
+        commands.put(
+                "rotate-signing-key-1-authority",
+                new InternalCommand.RotateSigningKey(
+                        SigningKeyType.AUTHORITY,
+                        2,
+                        1,
+                        bytes(60, 0x68),
+                        bytes(60, 0x69),
+                        bytes(60, 0x6a),
+                        bytes(60, 0x6b),
+                        1));
+        commands.put("use-signing-key-1", new InternalCommand.UseSigningKey(SigningKeyType.CONFIG, 2));
+        commands.put("retire-signing-key-1", new Command.RetireSigningKey(SigningKeyType.CONFIG, 1));
+        commands.put("revoke-operator-1", new Command.RevokeOperator(OPERATOR.id()));
+        commands.put("approve-node-1", new Command.ApproveNode(NODE));
+        commands.put(
+                "set-mesh-policy-1", new Command.SetMeshPolicy(new MeshSettings(Topology.HUB, Duration.ofDays(30))));
+        commands.put("set-mesh-policy-1-nulls", new Command.SetMeshPolicy(MeshSettings.DEFAULT));
+        commands.put("set-preshared-keys-1", new InternalCommand.SetPresharedKeys(2, 1, bytes(61, 0x6c)));
+        commands.put("set-preshared-keys-1-nulls", new InternalCommand.SetPresharedKeys(2, 0, null));
+        commands.put("set-hub-1", new Command.SetHub(NODE, true));
+        commands.put(
+                "offer-routes-1",
+                new InternalCommand.OfferRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("::/0"))));
+        commands.put("approve-routes-1", new Command.ApproveRoutes(NODE, List.of(Prefix.parse("192.168.7.0/24"))));
+        commands.put("end-quarantine-1", new InternalCommand.EndQuarantine(NODE, LATER));
+        commands.put("set-time-1", new Command.SetTime());
+        commands.put("renew-node-1", new Command.RenewNode(NODE));
+        commands.put("rename-node-1", new Command.RenameNode(NODE, new NodeName("web-2")));
+        commands.put("tag-node-1", new Command.TagNode(NODE, new TreeSet<>(List.of("blue", "edge"))));
+        commands.put("set-policy-1", new Command.SetPolicy(POLICY));
+        commands.put("set-policy-1-nulls", new Command.SetPolicy(new AccessPolicy(null, List.of(), null)));
+        commands.put(
+                "change-dns-1", new Command.ChangeDns("corp.example", DNS.records(), List.of(new NodeName("old"))));
+        commands.put("change-dns-1-nulls", new Command.ChangeDns(null, List.of(), List.of()));
+        commands.put("set-upstream-1", new Command.SetUpstream(UPSTREAM));
+        Prefix site = Prefix.parse("192.168.7.0/24");
+        Bytes sealedKey = Bytes.parseHex("0102");
+        DeviceSpec device = new DeviceSpec(
+                NodeId.of(9),
+                new NodeName("shop-7"),
+                TestStateMachine.key(9),
+                List.of(Address.parse("10.8.0.2")),
+                new TreeSet<>(List.of("shop")),
+                List.of(site),
+                true,
+                Duration.ofDays(90),
+                sealedKey);
+
+        commands.put("approve-routes-1-same-site", new Command.ApproveRoutes(device.id(), List.of(site), true));
+        commands.put("use-router-1", new InternalCommand.UseRouter(device.id(), site));
+        commands.put(
+                "set-gateways-1",
+                new InternalCommand.SetGateways(
+                        GATEWAYS,
+                        List.of(NodeId.of(1)),
+                        1,
+                        sealedKey,
+                        List.of(Prefix.parse("10.8.0.0/24")),
+                        List.of(device)));
+        commands.put("add-device-1", new InternalCommand.AddDevice(TokenId.of(1), device, 1));
+        commands.put(
+                "set-gateways-1-nulls",
+                new InternalCommand.SetGateways(GATEWAYS, List.of(), 1, null, List.of(), List.of()));
+        commands.put(
+                "add-device-1-nulls",
+                new InternalCommand.AddDevice(
+                        null,
+                        new DeviceSpec(
+                                device.id(),
+                                device.name(),
+                                device.key(),
+                                List.of(),
+                                new TreeSet<>(),
+                                List.of(),
+                                false,
+                                null,
+                                null),
+                        1));
+        commands.put("set-identity-provider-1", new Command.SetIdentityProvider(PROVIDER));
+        commands.put("set-identity-provider-1-none", new Command.SetIdentityProvider(null));
+        commands.put("add-tenant-1", new InternalCommand.AddTenant("tenant:acme"));
+        commands.put("bypass-hub-1", new InternalCommand.BypassHub(NodeId.of(1), true));
+        commands.put("move-devices-1", new InternalCommand.MoveDevices(NodeId.of(1), List.of(device.id())));
+        commands.put("set-policy-1-none", new Command.SetPolicy(null));
+        return commands;
+    }
+
+    /** Wraps a command in an envelope, as stored in the log. */
+    static CommandEnvelope envelope(Command command) {
+        return new CommandEnvelope(
+                TIME,
+                new Actor(Actor.Kind.OPERATOR, OPERATOR.id().text(), "192.0.2.7"),
+                new RequestId("Req.1:2_3-4"),
+                command,
+                CommandRegistry.requiredFeatureLevel(command) < FeatureLevels.CLUSTER_TIME ? null : LATER);
+    }
+
+    /**
+     * Returns a command envelope that records which manager proposed the command. Envelopes are stored in this format
+     * from feature level 4 on.
+     */
+    static CommandEnvelope envelopeWithProposer() {
+        return envelope(new Command.SetTime()).proposedBy(NODE.text());
+    }
+
+    static Map<String, Outcome> outcomes() {
+        Revision revision = new Revision(42);
+        Map<String, Outcome> outcomes = new LinkedHashMap<>();
+        for (Event event : List.of(
+                new Event.ClusterBootstrapped(ClusterId.of(3)),
+                new Event.TokenCreated(TOKEN),
+                new Event.TokenRevoked(TOKEN),
+                new Event.NodeJoined(NODE),
+                new Event.NodeChanged(NODE),
+                new Event.NodeLeft(NODE),
+                new Event.RefusalRecorded(),
+                new Event.LevelRaised(2),
+                new Event.ClusterRecovered(2),
+                new Event.SealingKeyRotated(2),
+                new Event.PoolAdded(Prefix.parse("10.81.0.0/16")),
+                new Event.AddressReserved(Address.parse("fd00:80::5"), new NodeName("db-1")),
+                new Event.AddressReleased(Address.parse("10.80.0.5")),
+                new Event.OperatorCreated(OPERATOR.id()),
+                new Event.OperatorRevoked(OPERATOR.id()),
+                new Event.SigningKeyChanged(SigningKeyType.CONFIG, new SigningKeyGenerations(1, 2, 2, TIME)),
+                new Event.MeshPolicySet(new MeshSettings(Topology.HUB, Duration.ofDays(30))),
+                new Event.PresharedKeysSet(new PresharedKeyState(2, true)),
+                new Event.TimeSet(LATER, TIME, List.of(NODE)),
+                new Event.PolicySet(3),
+                new Event.IdentityProviderSet(),
+                new Event.TokenUsed(TokenId.of(2), NODE),
+                new Event.DnsChanged(DNS))) {
+            outcomes.put(
+                    "accepted-" + event.getClass().getSimpleName(), new Outcome.Accepted(revision, List.of(event)));
+        }
+        DnsSettings forwarded = DNS.withUpstream(UPSTREAM);
+        outcomes.put("accepted-upstream", new Outcome.Accepted(revision, List.of(new Event.DnsChanged(forwarded))));
+        outcomes.put(
+                "rejected",
+                new Outcome.Rejected(revision, new Rejection(Rejection.Reason.POOL_EXHAUSTED, "no address is left")));
+        return outcomes;
+    }
+
+    /** Returns the netmaps by golden file name. */
+    static Map<String, Netmap> netmaps() {
+        Map<String, Netmap> netmaps = new TreeMap<>();
+        netmaps.put("netmap-1", netmap());
+        netmaps.put("netmap-1-signer", netmapAfterSignerRotation());
+        netmaps.put("netmap-1-authorities", netmapWithTwoCas());
+        netmaps.put("netmap-1-hubs", hubNetmap(null));
+        netmaps.put("netmap-1-rules", policyNetmap(null));
+        netmaps.put(
+                "netmap-1-filter",
+                policyNetmap(new Netmap.SpokeConfig(
+                        NODE,
+                        List.of(),
+                        List.of(
+                                new FilterRule(List.of(Prefix.parse("10.80.0.2/32")), null, null),
+                                new FilterRule(
+                                        List.of(Prefix.parse("10.80.0.0/16")),
+                                        List.of(Prefix.parse("0.0.0.0/0")),
+                                        List.of(PortRange.parse("tcp/443")))))));
+        netmaps.put("netmap-1-spoke", hubNetmap(new Netmap.SpokeConfig(NODE, List.of(Prefix.parse("192.168.9.0/24")))));
+        Netmap.Member device = new Netmap.Member(
+                NodeId.of(9),
+                new NodeName("phone"),
+                Role.DEVICE,
+                List.of(Address.parse("10.8.0.2")),
+                new NodeKeys(key(9), key(9)),
+                NodeEndpoints.NONE,
+                TIME,
+                null,
+                null,
+                null,
+                null,
+                null,
+                NODE);
+        netmaps.put(
+                "netmap-1-devices",
+                new Netmap(
+                        netmap().cluster(),
+                        1,
+                        new Revision(42),
+                        1420,
+                        netmap().pools(),
+                        List.of(device),
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        GATEWAYS));
+        return netmaps;
+    }
+
+    static Map<String, NetmapDelta> deltas() {
+        Netmap base = netmap();
+        Netmap.Member manager = base.members().get(0);
+        Netmap.Member peer = base.members().get(1);
+        DigestedNetmap older = DigestedNetmap.of(netmapAt(42, List.of(peer, manager), null));
+        Map<String, NetmapDelta> deltas = new TreeMap<>();
+        deltas.put(
+                "netmap-delta-1",
+                NetmapDelta.between(
+                        older, DigestedNetmap.of(netmapAt(43, hubNetmap(null).members(), Topology.HUB))));
+        deltas.put(
+                "netmap-delta-1-members",
+                NetmapDelta.between(older, DigestedNetmap.of(netmapAt(43, List.of(peer), null))));
+        return deltas;
+    }
+
+    /** Returns a variant of {@link #netmap} at another revision. Members must be sorted by ID, as in real netmaps. */
+    private static Netmap netmapAt(long revision, List<Netmap.Member> members, @Nullable Topology topology) {
+        Netmap base = netmap();
+        return new Netmap(
+                base.cluster(),
+                base.epoch(),
+                new Revision(revision),
+                base.mtu(),
+                base.pools(),
+                members,
+                null,
+                null,
+                topology,
+                null);
+    }
+
+    /** Returns a netmap after a rotation of the netmap signing key. */
+    private static Netmap netmapAfterSignerRotation() {
+        Netmap base = netmap();
+        return new Netmap(
+                base.cluster(),
+                base.epoch(),
+                base.revision(),
+                base.mtu(),
+                base.pools(),
+                base.members(),
+                2,
+                null,
+                null,
+                null);
+    }
+
+    /** Returns a netmap during a CA rotation. */
+    private static Netmap netmapWithTwoCas() {
+        Netmap base = netmap();
+        return new Netmap(
+                base.cluster(),
+                base.epoch(),
+                base.revision(),
+                base.mtu(),
+                base.pools(),
+                base.members(),
+                null,
+                List.of(
+                        new CaCertificate(2, bytes(60, 0x6a), bytes(60, 0x6b)),
+                        new CaCertificate(1, bytes(60, 0x6c), null)),
+                null,
+                null);
+    }
+
+    /** Returns a netmap with an access policy and a tagged node, optionally for one spoke. */
+    private static Netmap policyNetmap(Netmap.@Nullable SpokeConfig spoke) {
+        Netmap base = netmap();
+        return new Netmap(
+                base.cluster(),
+                base.epoch(),
+                base.revision(),
+                base.mtu(),
+                base.pools(),
+                List.of(new Netmap.Member(
+                        NODE,
+                        new NodeName("p7"),
+                        Role.PEER,
+                        List.of(Address.parse("10.80.0.7")),
+                        KEYS,
+                        ENDPOINTS,
+                        TIME,
+                        null,
+                        null,
+                        null,
+                        null,
+                        new TreeSet<>(List.of("web")),
+                        null)),
+                null,
+                null,
+                spoke == null ? null : Topology.HUB,
+                spoke,
+                spoke == null ? POLICY.expandedRules() : null,
+                spoke == null ? DNS : null,
+                null);
+    }
+
+    /** Returns a hub-and-spoke netmap with subnet routes, optionally for one spoke. */
+    private static Netmap hubNetmap(Netmap.@Nullable SpokeConfig spoke) {
+        Netmap base = netmap();
+        return new Netmap(
+                base.cluster(),
+                base.epoch(),
+                base.revision(),
+                base.mtu(),
+                base.pools(),
+                List.of(new Netmap.Member(
+                        NODE,
+                        new NodeName("p7"),
+                        Role.PEER,
+                        List.of(Address.parse("10.80.0.7")),
+                        KEYS,
+                        ENDPOINTS,
+                        TIME,
+                        null,
+                        null,
+                        true,
+                        List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0")))),
+                null,
+                null,
+                Topology.HUB,
+                spoke);
+    }
+
+    private static Netmap netmap() {
+        return new Netmap(
+                ClusterId.of(3),
+                2,
+                new Revision(42),
+                1420,
+                List.of(Prefix.parse("10.80.0.0/16")),
+                List.of(
+                        new Netmap.Member(
+                                NODE,
+                                new NodeName("m1"),
+                                Role.MGMT,
+                                List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1")),
+                                KEYS,
+                                ENDPOINTS,
+                                TIME,
+                                "m1.example.net:7443",
+                                new KeyRotation(KeyRotation.Phase.MOVE_OUT, TIME, new Revision(40))),
+                        new Netmap.Member(
+                                NodeId.of(9),
+                                new NodeName("p1"),
+                                Role.PEER,
+                                List.of(Address.parse("10.80.0.2")),
+                                new NodeKeys(key(4), key(5)),
+                                new NodeEndpoints(List.of(), 51820, 51821),
+                                LATER,
+                                null,
+                                null)));
+    }
+}

@@ -1,0 +1,175 @@
+package io.wgfabric.core.codec;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.core.crypto.CaCertificate;
+import io.wgfabric.core.state.GoldenSnapshotStates;
+import io.wgfabric.core.wire.CertificateRequest;
+import io.wgfabric.core.wire.CertificateResponse;
+import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.core.wire.HeartbeatResponse;
+import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.core.wire.PresharedKeyRequest;
+import io.wgfabric.core.wire.PresharedKeyResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+/** Tests that the agent's record codec produces the same JSON as Jackson data binding, without using it. */
+class JsonRecordCodecTest {
+    private static final CaCertificate CA = new CaCertificate(2, GoldenFileFixtures.bytes(9, 1), GoldenFileFixtures.bytes(9, 2));
+
+    static Stream<Object> values() {
+        List<Object> values = new ArrayList<>();
+        values.addAll(GoldenFileFixtures.netmaps().values());
+        values.addAll(GoldenFileFixtures.deltas().values());
+        GoldenSnapshotStates.all().values().forEach(state -> values.addAll(state.nodes().values()));
+        PresharedKeyRequest.PeerPair pair =
+                new PresharedKeyRequest.PeerPair(1, GoldenFileFixtures.key(1), GoldenFileFixtures.NODE, GoldenFileFixtures.key(2));
+        values.add(new JoinRequest(
+                new RequestId("r-1"),
+                "a \"token\" \\ of ä, \u0001 and \n",
+                Role.MGMT,
+                new NodeName("m1"),
+                GoldenFileFixtures.KEYS,
+                GoldenFileFixtures.ENDPOINTS,
+                GoldenFileFixtures.SERVICES,
+                GoldenFileFixtures.bytes(5, 3)));
+        values.add(new Heartbeat(
+                1,
+                new Revision(7),
+                Revision.ZERO,
+                "0.1.0",
+                "kernel",
+                3,
+                new Heartbeat.TrafficStats(4L, null, 5, Long.MAX_VALUE),
+                1,
+                GoldenFileFixtures.bytes(32, 4),
+                0L,
+                List.of(GoldenFileFixtures.NODE),
+                List.of(new TunnelReport(GoldenFileFixtures.NODE, 12L, null))));
+        values.add(new HeartbeatResponse(Endpoint.parse("[2001:db8::1]:51820"), null, true));
+        values.add(new HeartbeatResponse(null, new HeartbeatResponse.MonitoringAssignment(List.of(), List.of()), null));
+        values.add(new CertificateRequest(GoldenFileFixtures.bytes(5, 5)));
+        values.add(new CertificateResponse(GoldenFileFixtures.bytes(5, 6), List.of(CA)));
+        values.add(new PresharedKeyRequest(List.of(pair)));
+        values.add(
+                new PresharedKeyResponse(List.of(new PresharedKeyResponse.IssuedKey(pair, GoldenFileFixtures.bytes(32, 7)))));
+        values.add(new StateVersion(2, new Revision(3)));
+        return values.stream();
+    }
+
+    @ParameterizedTest
+    @MethodSource("values")
+    void recordEncodingMatchesDataBinding(Object value) {
+        assertNotNull(
+                JsonTypeAdapter.of(value.getClass()), "type has no adapter, so an agent would load Jackson data binding");
+        byte[] json = Json.mapper().writeValueAsBytes(value);
+        assertEquals(text(json), text(JsonRecordCodec.write(value)));
+        assertEquals(value, JsonRecordCodec.read(json, value.getClass()));
+        assertEquals(value, JsonRecordCodec.read(text(json), value.getClass()));
+    }
+
+    @Test
+    void arrayEncodingMatchesDataBinding() {
+        CaCertificate[] value = {CA, new CaCertificate(3, GoldenFileFixtures.bytes(9, 1), null)};
+        byte[] json = JsonRecordCodec.write(value);
+        assertEquals(text(Json.mapper().writeValueAsBytes(value)), text(json));
+        assertArrayEquals(value, JsonRecordCodec.read(json, CaCertificate[].class));
+    }
+
+    @Test
+    void supportsJoinResponse() {
+        assertNotNull(JsonTypeAdapter.of(JoinResponse.class));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "null",
+                "[]",
+                "{",
+                "{\"epoch\":1,\"revision\":2}}",
+                "{\"epoch\":1,\"revision\":2} 3",
+                "{\"revision\":2}",
+                "{\"epoch\":null,\"revision\":2}",
+                "{\"epoch\":1}",
+                "{\"epoch\":\"1\",\"revision\":2}",
+                "{\"epoch\":1.5,\"revision\":2}",
+                "{\"epoch\":-1,\"revision\":2}",
+                "{\"epoch\":1,\"revision\":-2}",
+                "{\"epoch\":9223372036854775808,\"revision\":2}",
+                "{\"epoch\":1,\"epoch\":1,\"revision\":2}",
+                "{\"epoch\":1,\"revision\":2,\"more\":3}"
+            })
+    void rejectsMalformedRecord(String json) {
+        assertThrows(JacksonException.class, () -> JsonRecordCodec.read(json, StateVersion.class));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{\"pairs\":[null]}",
+                "{\"pairs\":{}}",
+                "{\"pairs\":[{\"generation\":2147483648}]}",
+                "{\"pairs\":[{\"generation\":1,\"own\":\"no key\"}]}"
+            })
+    void rejectsMalformedList(String json) {
+        assertThrows(JacksonException.class, () -> JsonRecordCodec.read(json, PresharedKeyRequest.class));
+    }
+
+    @Test
+    void unsupportedTypesFallBackToDataBinding() {
+        Command command = new Command.RevokeToken(GoldenFileFixtures.TOKEN, true);
+        assertNull(JsonTypeAdapter.of(command.getClass()));
+        assertEquals(text(Json.mapper().writeValueAsBytes(command)), text(JsonRecordCodec.write(command)));
+        Map<String, String> map = Map.of("a", "b");
+        assertEquals("{\"a\":\"b\"}", text(JsonRecordCodec.write(map)));
+        assertEquals(
+                "b", JsonRecordCodec.read("{\"a\":\"b\"}", JsonNode.class).path("a").asString());
+    }
+
+    @Test
+    void extractsTopLevelScalarsAsStrings() {
+        byte[] json = "{\"type\":\"t\",\"revision\":7,\"more\":{\"type\":1},\"list\":[1],\"none\":null,\"yes\":true}"
+                .getBytes(StandardCharsets.UTF_8);
+        assertEquals(Map.of("type", "t", "revision", "7", "yes", "true"), JsonRecordCodec.scalars(json));
+        assertEquals(Map.of(), JsonRecordCodec.scalars(new byte[0]));
+        assertThrows(JacksonException.class, () -> JsonRecordCodec.scalars(new byte[] {'<'}));
+    }
+
+    private static String text(byte[] json) {
+        return new String(json, StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void ignoresUnknownFieldsOnlyInResponses() {
+        byte[] newer = "{\"next\":{\"of\":[1]},\"seen\":\"192.0.2.1:7\"}".getBytes(StandardCharsets.UTF_8);
+        assertEquals(
+                Endpoint.parse("192.0.2.1:7"),
+                JsonRecordCodec.readResponse(newer, HeartbeatResponse.class).seen());
+        assertThrows(JacksonException.class, () -> JsonRecordCodec.read(newer, HeartbeatResponse.class));
+    }
+}

@@ -1,0 +1,170 @@
+package io.wgfabric.core.presence;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.wire.Heartbeat;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class NodePresenceTrackerTest {
+    private static final NodeId NODE = NodeId.of(1);
+
+    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    private final InstantSource clock = () -> now;
+    private final NodePresenceTracker presence = new NodePresenceTracker(clock);
+
+    private static Heartbeat heartbeat(long revision) {
+        return new Heartbeat(1, new Revision(revision), new Revision(revision), "0", "kernel", 3);
+    }
+
+    @Test
+    void silentNodeBecomesSuspectThenOffline() {
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        assertEquals(NodePresenceTracker.Status.ONLINE, presence.status(NODE));
+        now = now.plus(NodePresenceTracker.SUSPECT_AFTER);
+        assertEquals(NodePresenceTracker.Status.SUSPECT, presence.status(NODE));
+        now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
+        assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(NODE));
+    }
+
+    @Test
+    void livenessSignalRefreshesAndGossipsLastHeartbeat() {
+        presence.confirmAlive(NODE, Duration.ZERO);
+        assertEquals(
+                Optional.empty(), presence.last(NODE), "a liveness signal before the first heartbeat must be ignored");
+        presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
+        presence.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> {}));
+        Instant first = now;
+        now = now.plusSeconds(10);
+        presence.confirmAlive(NODE, Duration.ofSeconds(1));
+        presence.confirmAlive(NODE, Duration.ofSeconds(5));
+        NodePresenceTracker other = new NodePresenceTracker(clock);
+        presence.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> other.onGossip("m1", datagram)));
+
+        assertEquals(
+                new NodePresenceTracker.LastHeartbeat(now.minusSeconds(1), first, "m1", "192.0.2.7", heartbeat(7)),
+                other.last(NODE).orElseThrow());
+    }
+
+    @Test
+    void newManagerWaitsBeforeMarkingNodesOffline() {
+        assertEquals(NodePresenceTracker.Status.SUSPECT, presence.status(NODE));
+        now = now.plus(NodePresenceTracker.OFFLINE_AFTER).minusMillis(1);
+        assertEquals(NodePresenceTracker.Status.SUSPECT, presence.status(NODE));
+        now = now.plusMillis(1);
+        assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(NODE));
+    }
+
+    @Test
+    void gossipPreservesHeartbeatAge() {
+        NodePresenceTracker other = new NodePresenceTracker(clock);
+        byte[][] sent = new byte[1][];
+        InProcessLog log = new InProcessLog();
+        presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
+        now = now.plusSeconds(2);
+        presence.gossip(new DatagramCapturingLog(log, datagram -> sent[0] = datagram));
+        other.onGossip("m1", sent[0]);
+        assertEquals(now.minusSeconds(2), other.last(NODE).orElseThrow().at());
+        assertEquals(new Revision(7), other.last(NODE).orElseThrow().heartbeat().settled());
+        assertEquals("192.0.2.7", other.last(NODE).orElseThrow().from());
+    }
+
+    @Test
+    void olderGossipDoesNotReplaceNewerHeartbeat() {
+        NodePresenceTracker other = new NodePresenceTracker(clock);
+        byte[][] sent = new byte[1][];
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        now = now.plus(Duration.ofSeconds(3));
+        presence.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> sent[0] = datagram));
+        other.recordHeartbeat(NODE, heartbeat(2));
+        other.onGossip("m1", sent[0]);
+        assertEquals(new Revision(2), other.last(NODE).orElseThrow().heartbeat().settled());
+    }
+
+    @Test
+    void dropsMalformedDatagram() {
+        presence.onGossip("m1", new byte[] {1, 2, 3});
+        assertTrue(presence.last(NODE).isEmpty());
+    }
+
+    /** Two connected managers whose clocks differ by an hour. */
+    private final class SkewedManagers {
+        private final NodePresenceTracker sender = presence;
+        private final NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3600));
+
+        void gossip() {
+            sender.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> receiver.onGossip("m1", datagram)));
+        }
+    }
+
+    @Test
+    void detectsDisconnectWithinFifteenSecondsDespiteClockSkew() {
+        SkewedManagers managers = new SkewedManagers();
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        Instant disconnectedAt = now;
+        managers.gossip();
+        assertEquals(NodePresenceTracker.Status.ONLINE, managers.receiver.status(NODE));
+        while (managers.receiver.status(NODE) != NodePresenceTracker.Status.OFFLINE) {
+            now = now.plusMillis(250);
+            managers.gossip();
+            assertTrue(now.isBefore(disconnectedAt.plusSeconds(15)), "node must be offline within 15 s");
+        }
+        assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(NODE));
+        assertEquals("m1", managers.receiver.last(NODE).orElseThrow().by());
+    }
+
+    @Test
+    void restartedManagerReceivesFullTable() {
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        now = now.plusSeconds(3);
+        presence.recordHeartbeat(NODE, heartbeat(2));
+        Instant last = now;
+        presence.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> {}));
+        now = now.plusSeconds(60);
+        NodePresenceTracker restarted = new NodePresenceTracker(clock);
+        assertEquals(NodePresenceTracker.Status.SUSPECT, restarted.status(NODE));
+
+        restarted.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> presence.onGossip("m2", datagram)));
+        presence.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> restarted.onGossip("m1", datagram)));
+
+        NodePresenceTracker.LastHeartbeat lastHeartbeat = restarted.last(NODE).orElseThrow();
+        assertEquals(last, lastHeartbeat.at());
+        assertEquals(last.minusSeconds(3), lastHeartbeat.since());
+        assertEquals(NodePresenceTracker.Status.OFFLINE, restarted.status(NODE));
+    }
+
+    @Test
+    void onlinePeriodContinuesAcrossManagers() {
+        NodePresenceTracker other = new NodePresenceTracker(clock);
+        Instant start = now;
+        presence.recordHeartbeat(NODE, heartbeat(1));
+        presence.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> other.onGossip("m1", datagram)));
+        now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
+        other.recordHeartbeat(NODE, heartbeat(1));
+        assertEquals(start, other.last(NODE).orElseThrow().since());
+        assertEquals(null, other.last(NODE).orElseThrow().by());
+        now = now.plus(NodePresenceTracker.OFFLINE_AFTER).plusMillis(1);
+        other.recordHeartbeat(NODE, heartbeat(1));
+        assertEquals(now, other.last(NODE).orElseThrow().since(), "an offline gap must start a new online period");
+    }
+
+    @Test
+    void newNodeIsNotImmediatelyOffline() {
+        now = now.plusSeconds(3600);
+        assertEquals(NodePresenceTracker.Status.SUSPECT, presence.status(NODE));
+        now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
+        assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(NODE));
+        presence.retain(node -> false);
+        assertEquals(
+                NodePresenceTracker.Status.SUSPECT,
+                presence.status(NODE),
+                "a new node with the same ID must start as suspect");
+    }
+}

@@ -1,0 +1,63 @@
+package io.wgfabric.core.state;
+
+import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.state.model.AuditChain;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that the changes a node makes to its own record go to a separate audit log. They therefore cannot evict
+ * administrative entries.
+ */
+class NodeUpdateAuditLogTest {
+    private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
+
+    private void changeEndpoint(int index) {
+        NodeId node = NodeId.of(5);
+        Address address = Address.parse("192.0.2." + index % 250);
+        machine.apply(
+                        new Actor(Actor.Kind.PEER, node.text(), "192.0.2.1"),
+                        new InternalCommand.UpdateNode(node, new NodeEndpoints(List.of(address), 51820, 51821), null))
+                .orThrow();
+    }
+
+    @Test
+    void frequentNodeUpdatesDoNotEvictAdministrativeEntries() {
+        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.PRIVILEGE_SEPARATION))
+                .orThrow();
+        machine.join(machine.token(4, Role.PEER, 1), 5).orThrow();
+        List<AuditEntry> adminEntries = List.copyOf(machine.state.auditEntries());
+
+        for (int i = 0; i < Limits.MAX_ROUTINE_AUDIT_ENTRIES + 10; i++) {
+            changeEndpoint(i);
+        }
+
+        assertEquals(adminEntries, List.copyOf(machine.state.auditEntries()));
+        assertEquals("join-node", adminEntries.get(adminEntries.size() - 1).action());
+        AuditChain routine = machine.state.routineAudit();
+        assertEquals(Limits.MAX_ROUTINE_AUDIT_ENTRIES, routine.entries().size());
+        assertEquals(Limits.MAX_ROUTINE_AUDIT_ENTRIES + 10, routine.count());
+        assertTrue(routine.isIntact());
+    }
+
+    @Test
+    void usesSingleAuditLogBelowFeatureLevelFour() {
+        machine.join(machine.token(4, Role.PEER, 1), 5).orThrow();
+        changeEndpoint(1);
+
+        assertEquals(
+                "update-node",
+                machine.state.audit().entries().lastEntry().getValue().action());
+        assertEquals(0, machine.state.routineAudit().count());
+    }
+}

@@ -1,0 +1,83 @@
+package io.wgfabric.jgroups;
+
+import io.wgfabric.core.log.Replica;
+import io.wgfabric.jgroups.raft.PersistentRaftState;
+import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.wal.SnapshotStore;
+import io.wgfabric.jgroups.wal.WriteAheadLog;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.SortedSet;
+
+/**
+ * Offline access to the Raft log of a stopped member, for inspection and for recovery after a permanent loss of quorum.
+ * Not thread-safe; locks the directory until closed.
+ */
+public final class OfflineRaftLog implements Closeable {
+    private final WriteAheadLog wal;
+    private final String self;
+
+    private OfflineRaftLog(WriteAheadLog wal, String self) {
+        this.wal = wal;
+        this.self = self;
+    }
+
+    /** Returns whether a log has been created in the directory. */
+    public static boolean exists(Path directory) {
+        return Files.exists(directory.resolve("vote"));
+    }
+
+    /**
+     * Opens the log that {@link JGroupsLog} stored under this cluster name and member ID.
+     *
+     * @throws IOException if the log is in use, is corrupt or belongs to another member; the message explains what to
+     *     do
+     */
+    public static OfflineRaftLog open(Path directory, String cluster, String self) throws IOException {
+        return new OfflineRaftLog(WriteAheadLog.open(directory, WriteAheadLog.owner(cluster, self)), self);
+    }
+
+    /**
+     * Applies the snapshot and all later commands to a replica. This includes commands not known to be committed,
+     * because a quorum may have acknowledged any of them.
+     */
+    public void replay(Replica replica) throws IOException {
+        PersistentRaftState state = wal.persistentState();
+        SnapshotStore.StoredSnapshot snapshot = wal.snapshots().latest();
+        if (snapshot != null) {
+            replica.restore(wal.snapshots().read(snapshot));
+        }
+        for (RaftEntry entry : state.entries()) {
+            if (entry.index() > state.snapshot().index() && entry.kind() == RaftEntry.Kind.COMMAND) {
+                replica.apply(entry.index(), entry.data());
+            }
+        }
+    }
+
+    /** Returns the voters of the latest configuration in the log, committed or not. */
+    public SortedSet<String> voters() {
+        return wal.configuration().voters();
+    }
+
+    /**
+     * Durably makes this member the only voter, keeping its entire log. Safe only if the other members cannot return,
+     * or in a new epoch, in which they cannot connect to this one. Idempotent.
+     */
+    public void forceSingleVoter() throws IOException {
+        wal.forceSingleVoter(self);
+    }
+
+    /** Creates a log from a snapshot, with this member as the only voter. */
+    public static void create(Path directory, String cluster, String self, byte[] snapshot) throws IOException {
+        try (WriteAheadLog newWal = WriteAheadLog.open(directory, WriteAheadLog.owner(cluster, self))) {
+            newWal.bootstrap(self, snapshot);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        wal.close();
+    }
+}

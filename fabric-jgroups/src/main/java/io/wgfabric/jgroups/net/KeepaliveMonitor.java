@@ -1,0 +1,100 @@
+package io.wgfabric.jgroups.net;
+
+/**
+ * Detects whether the remote end of a connection is alive. Each end replies promptly to any data, with an empty frame
+ * if necessary, and keeps replying while a large frame arrives. Silence therefore means a dead link rather than a slow
+ * one, even if TCP is still retransmitting. Times are monotonic milliseconds. Not thread-safe.
+ */
+final class KeepaliveMonitor {
+    /** The time without inbound data after which a ping is sent. */
+    private static final long IDLE_MILLIS = 1000;
+
+    /**
+     * The divisor of the keepalive timeout that gives the delay before a pong is sent. Another frame usually goes out
+     * first and serves as the reply.
+     */
+    private static final int PONG_DELAY_DIVISOR = 4;
+
+    /** The action that the connection should take after a keepalive check. */
+    enum Action {
+        NONE,
+        /** Send a pong, because received data has not been answered yet. */
+        SEND_PONG,
+        /** Send a ping, because the connection has been idle. */
+        SEND_PING,
+        /** Close the connection, because the peer did not reply within the timeout. */
+        CLOSE
+    }
+
+    private long lastReadAt;
+    /** The time since which a reply has been outstanding, or -1 if none is. */
+    private long awaitingReplySince = -1;
+    /**
+     * The number of socket reads since this end last replied. The next two fields count complete frames and pongs
+     * likewise.
+     */
+    private int reads;
+
+    private int frames;
+    private int pongs;
+    /** The time at which the oldest data that this end has not yet answered was received. */
+    private long replyOwedSince;
+
+    KeepaliveMonitor(long now) {
+        lastReadAt = now;
+    }
+
+    /** Records that bytes were received, possibly only part of a frame. */
+    void onRead(long now) {
+        lastReadAt = now;
+        awaitingReplySince = -1;
+        replyOwedSince = reads == 0 ? now : replyOwedSince;
+        reads++;
+    }
+
+    /** Records that a complete frame was received. */
+    void onFrame(boolean expectsReply) {
+        frames++;
+        if (!expectsReply) {
+            pongs++;
+        }
+    }
+
+    void onWrite(long now, boolean expectsReply) {
+        resetCounters();
+        if (expectsReply && awaitingReplySince < 0) {
+            awaitingReplySince = now;
+        }
+    }
+
+    private void resetCounters() {
+        reads = 0;
+        frames = 0;
+        pongs = 0;
+    }
+
+    /** Shifts the keepalive timers by the length of a local process pause, so that the peer is not timed out. */
+    void excludePause(long millis) {
+        lastReadAt += millis;
+        replyOwedSince += millis;
+        if (awaitingReplySince >= 0) {
+            awaitingReplySince += millis;
+        }
+    }
+
+    /**
+     * Returns the action that is due now.
+     *
+     * @param timeoutMillis how long a reply may be outstanding before the peer is considered dead
+     */
+    Action check(long now, long timeoutMillis) {
+        if (awaitingReplySince >= 0 && now - awaitingReplySince > timeoutMillis) {
+            return Action.CLOSE;
+        }
+        if (reads > 0 && (frames == 0 || pongs < frames)) {
+            return now - replyOwedSince < timeoutMillis / PONG_DELAY_DIVISOR ? Action.NONE : Action.SEND_PONG;
+        }
+        resetCounters();
+        return awaitingReplySince < 0 && now - lastReadAt > IDLE_MILLIS ? Action.SEND_PING : Action.NONE;
+    }
+}

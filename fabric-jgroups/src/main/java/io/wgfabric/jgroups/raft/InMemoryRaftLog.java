@@ -1,0 +1,112 @@
+package io.wgfabric.jgroups.raft;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The in-memory suffix of the Raft log that follows a base index. The term at the base index is known, but its entry
+ * may exist only in a snapshot.
+ */
+final class InMemoryRaftLog {
+    private long baseIndex;
+    private long baseTerm;
+    private final ArrayList<RaftEntry> entries = new ArrayList<>();
+
+    InMemoryRaftLog(long baseIndex, long baseTerm, List<RaftEntry> initial) {
+        this.baseIndex = baseIndex;
+        this.baseTerm = baseTerm;
+        initial.forEach(this::append);
+    }
+
+    long baseIndex() {
+        return baseIndex;
+    }
+
+    long lastIndex() {
+        return baseIndex + entries.size();
+    }
+
+    long lastTerm() {
+        return entries.isEmpty() ? baseTerm : entries.get(entries.size() - 1).term();
+    }
+
+    /** Returns whether the term at this index is known, which holds from the base index to the last index. */
+    boolean hasTerm(long index) {
+        return index >= baseIndex && index <= lastIndex();
+    }
+
+    long term(long index) {
+        return index == baseIndex ? baseTerm : get(index).term();
+    }
+
+    RaftEntry get(long index) {
+        return entries.get((int) (index - baseIndex - 1));
+    }
+
+    void append(RaftEntry entry) {
+        if (entry.index() != lastIndex() + 1) {
+            throw new IllegalStateException("cannot append entry " + entry.index() + " after index " + lastIndex());
+        }
+        if (entry.term() < lastTerm()) {
+            throw new IllegalStateException(
+                    "cannot append an entry of term " + entry.term() + " after term " + lastTerm());
+        }
+        entries.add(entry);
+    }
+
+    /** Removes the entries at and after this index. */
+    void truncateFrom(long index) {
+        entries.subList((int) (index - baseIndex - 1), entries.size()).clear();
+    }
+
+    /** Returns the lowest index such that the entries after it total at most this many bytes. */
+    long indexRetaining(long bytes) {
+        long remaining = bytes;
+        long index = lastIndex();
+        while (index > baseIndex && remaining >= get(index).sizeBytes()) {
+            remaining -= get(index).sizeBytes();
+            index--;
+        }
+        return index;
+    }
+
+    /** Discards the entries up to and including this index, which becomes the base. */
+    void compactTo(long index) {
+        if (index <= baseIndex) {
+            return;
+        }
+        baseTerm = term(index);
+        entries.subList(0, (int) (index - baseIndex)).clear();
+        baseIndex = index;
+    }
+
+    /** Discards all entries and continues after a snapshot with this index and term. */
+    void reset(long index, long term) {
+        entries.clear();
+        baseIndex = index;
+        baseTerm = term;
+    }
+
+    /** Returns the entries starting at an index, within both limits, but at least one if any exists. */
+    List<RaftEntry> slice(long index, int maxEntries, long maxBytes) {
+        List<RaftEntry> result = new ArrayList<>();
+        long bytes = 0;
+        for (long i = index; i <= lastIndex() && result.size() < maxEntries; i++) {
+            RaftEntry entry = get(i);
+            bytes += entry.sizeBytes();
+            if (bytes > maxBytes && !result.isEmpty()) {
+                break;
+            }
+            result.add(entry);
+        }
+        return result;
+    }
+
+    /** Returns a copy of the entries from {@code from} to {@code to}, inclusive. */
+    List<RaftEntry> range(long from, long to) {
+        if (from > to) {
+            return List.of();
+        }
+        return List.copyOf(entries.subList((int) (from - baseIndex - 1), (int) (to - baseIndex)));
+    }
+}

@@ -1,0 +1,65 @@
+package io.wgfabric.jgroups.stack;
+
+import io.wgfabric.core.log.Replica;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.util.function.Supplier;
+import org.jgroups.raft.StateMachine;
+
+/**
+ * Adapts a jgroups-raft state machine to a {@link Replica}. An exception from the state machine halts the member;
+ * upstream jgroups-raft reports it and continues, which lets the replica diverge permanently.
+ */
+public final class JGroupsStateMachineAdapter implements Replica {
+    private static final System.Logger LOG = System.getLogger(JGroupsStateMachineAdapter.class.getName());
+
+    /** The sentinel for a null result, which the log cannot carry. */
+    static final byte[] NULL_RESULT = {};
+
+    private final StateMachine machine;
+
+    public JGroupsStateMachineAdapter(StateMachine machine) {
+        this.machine = machine;
+    }
+
+    @Override
+    public byte[] apply(long index, byte[] command) {
+        try {
+            byte[] result = machine.apply(command, 0, command.length, true);
+            return result == null ? NULL_RESULT : result;
+        } catch (Exception e) {
+            throw new IllegalStateException("state machine failed to apply index " + index + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Serializes the state eagerly, because the next command will modify it. */
+    @Override
+    public Supplier<byte[]> snapshot() {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (DataOutputStream out = new DataOutputStream(bytes)) {
+            machine.writeContentTo(out);
+        } catch (Exception e) {
+            throw new IllegalStateException("state machine failed to write a snapshot: " + e.getMessage(), e);
+        }
+        return bytes::toByteArray;
+    }
+
+    @Override
+    public void restore(byte[] snapshot) {
+        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(snapshot))) {
+            machine.readContentFrom(in);
+        } catch (Exception e) {
+            throw new IllegalStateException("state machine failed to restore a snapshot: " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public void onHalt(Throwable cause) {
+        LOG.log(
+                System.Logger.Level.ERROR,
+                "Member halted; no more commands will be applied to {0}",
+                machine.getClass().getName());
+    }
+}

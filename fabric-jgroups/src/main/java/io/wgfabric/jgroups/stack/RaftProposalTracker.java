@@ -1,0 +1,435 @@
+package io.wgfabric.jgroups.stack;
+
+import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.LogException.Outcome;
+import io.wgfabric.jgroups.raft.RaftEffects;
+import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.raft.RaftEvent;
+import io.wgfabric.jgroups.raft.SnapshotMeta;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks local proposals until they are applied, forwarding them to the leader and retrying them safely. Thread-safe.
+ *
+ * <p>A command is identified by (origin, request ID) and is sent to the leader of one term, which appends it in that
+ * term or not at all. A member therefore recognizes its own command when applying it, regardless of the leader. Once it
+ * has applied an entry of a later term without seeing the command, that attempt can never be applied, and the command
+ * is safely sent again. Lost responses do not matter. An attempt is resent to the same leader after
+ * {@link #RESEND_NANOS}, in case it was lost with a connection; the leader deduplicates it.
+ *
+ * <p>Every request completes by its timeout, within one tick, and reports what is known about its outcome. A request
+ * that was never sent is rejected earlier, once there has been no leader for {@link #NO_LEADER_TIMEOUT_NANOS}. A
+ * partitioned leader steps down within two election timeouts; the outcome of commands in its log then stays unknown
+ * until they time out, whereas reads fail earlier.
+ */
+public final class RaftProposalTracker {
+    /**
+     * The number of low bits in a proposal's attempt ID that hold the retry counter. The counter prevents a late
+     * rejection from matching a newer attempt.
+     */
+    private static final int ATTEMPT_BITS = 12;
+    /**
+     * The number of bits by which this process's unique ID is shifted right to get the first request ID. It leaves room
+     * for the attempt bits and for 2<sup>51</sup> requests.
+     */
+    private static final int INITIAL_ID_SHIFT = 24;
+
+    private static final long LAST_ATTEMPT = (1L << ATTEMPT_BITS) - 1;
+
+    /**
+     * How long requests wait for a leader. It exceeds an election timeout that has doubled twice (at most 2.4 s), so
+     * that one split vote is not mistaken for a loss of quorum.
+     */
+    static final long NO_LEADER_TIMEOUT_NANOS = 3_000_000_000L;
+
+    /**
+     * The interval after which a command is resent. It exceeds the time that a busy leader needs to commit and respond.
+     */
+    static final long RESEND_NANOS = 1_000_000_000L;
+
+    /** The maximum total size of pending commands. */
+    private static final long MAX_PENDING_BYTES = 64L << 20;
+
+    /** A proposed command that has not been applied yet. */
+    private static final class PendingProposal {
+        final byte[] command;
+        final long deadlineNanos;
+        final CompletableFuture<byte[]> future = new CompletableFuture<>();
+        /** The term of the leader that the command was sent to, or 0 while it waits for a leader. */
+        long sentTerm;
+        /** The ID of the latest attempt to send this command to a leader. */
+        long attemptId;
+
+        long sentNanos;
+
+        PendingProposal(byte[] command, long deadlineNanos) {
+            this.command = command;
+            this.deadlineNanos = deadlineNanos;
+        }
+    }
+
+    /** The leader and its term, as known locally. A change reroutes pending requests. */
+    public record Leadership(long term, @Nullable String leader) {}
+
+    private final String self;
+    private final long origin;
+    private final int maxPending;
+    private final FrameSender network;
+    private final RaftMailbox mailbox;
+    private final Executor callbackExecutor;
+    private final LongSupplier nanoClock;
+    private final Supplier<String> noLeaderMessage;
+    private final AtomicLong requestIds;
+    private final Map<Long, PendingProposal> pending = new ConcurrentHashMap<>();
+    private final AtomicLong pendingBytes = new AtomicLong();
+    private final LeaderQueryTracker queries;
+    private final ProposalDeduplicator deduplicator = new ProposalDeduplicator();
+    private volatile Leadership leadership = new Leadership(0, null);
+    /** The time since which no leader has been known; null while there is a leader and before the first tick. */
+    private volatile @Nullable Long noLeaderSince;
+
+    /** The highest term of any applied entry. Attempts from earlier terms that have not been applied never will be. */
+    private volatile long appliedTerm;
+
+    private volatile @Nullable Throwable stopCause;
+
+    /**
+     * Creates the tracker.
+     *
+     * @param origin the incarnation, unique to each start of each member
+     * @param maxPending the maximum number of pending commands
+     * @param callbackExecutor runs callers' callbacks
+     * @param nanoClock the monotonic clock for deadlines
+     * @param noLeaderMessage supplies a one-line description of the unreachable voters
+     */
+    public RaftProposalTracker(
+            String self,
+            long origin,
+            int maxPending,
+            FrameSender network,
+            RaftMailbox mailbox,
+            Executor callbackExecutor,
+            LongSupplier nanoClock,
+            Supplier<String> noLeaderMessage) {
+        this.self = self;
+        this.origin = origin;
+        // A response or rejection addressed to an earlier incarnation must not match a new request.
+        long initialId = origin >>> INITIAL_ID_SHIFT;
+        this.requestIds = new AtomicLong(initialId);
+        this.maxPending = maxPending;
+        this.network = network;
+        this.mailbox = mailbox;
+        this.callbackExecutor = callbackExecutor;
+        this.nanoClock = nanoClock;
+        this.noLeaderMessage = noLeaderMessage;
+        this.queries = new LeaderQueryTracker(self, initialId, maxPending, network, mailbox, callbackExecutor, nanoClock);
+    }
+
+    public CompletableFuture<byte[]> append(byte[] command, Duration timeout) {
+        if (stopCause != null) {
+            return CompletableFuture.failedFuture(stoppedException(Outcome.NOT_APPLIED));
+        }
+        if (isQuorumLost()) {
+            return CompletableFuture.failedFuture(LogException.noQuorum(noLeaderMessage.get()));
+        }
+        if (pending.size() >= maxPending) {
+            return CompletableFuture.failedFuture(new LogException(
+                    Outcome.NOT_APPLIED, "too many pending commands (limit " + maxPending + "); retry later"));
+        }
+        if (pendingBytes.addAndGet(command.length) > MAX_PENDING_BYTES) {
+            pendingBytes.addAndGet(-command.length);
+            return CompletableFuture.failedFuture(
+                    new LogException(Outcome.NOT_APPLIED, "pending commands exceed the total size limit; retry later"));
+        }
+        long requestId = requestIds.incrementAndGet();
+        PendingProposal proposal = new PendingProposal(command, nanoClock.getAsLong() + timeout.toNanos());
+        pending.put(requestId, proposal);
+        route(requestId, proposal);
+        if (stopCause != null && remove(requestId) != null) {
+            fail(proposal.future, stoppedException(Outcome.UNKNOWN));
+        }
+        return proposal.future;
+    }
+
+    private void route(long requestId, PendingProposal proposal) {
+        Leadership current = leadership;
+        String leader = current.leader();
+        synchronized (proposal) {
+            // After the last attempt the command waits for its timeout: another attempt would overflow into the next
+            // request ID.
+            if (leader == null || proposal.sentTerm != 0 || (proposal.attemptId & LAST_ATTEMPT) == LAST_ATTEMPT) {
+                return;
+            }
+            boolean sent;
+            proposal.sentTerm = current.term();
+            proposal.attemptId = proposal.attemptId == 0 ? requestId << ATTEMPT_BITS : proposal.attemptId + 1;
+            proposal.sentNanos = nanoClock.getAsLong();
+            if (leader.equals(self)) {
+                sent = mailbox.offer(
+                        new RaftEvent.Proposal(current.term(), self, origin, proposal.attemptId, proposal.command));
+            } else {
+                sent = network.send(
+                        leader,
+                        new RaftFrame.ForwardedProposal(current.term(), origin, proposal.attemptId, proposal.command));
+            }
+            if (!sent) {
+                proposal.sentTerm = 0;
+            }
+        }
+    }
+
+    private void resend(PendingProposal proposal, long now) {
+        Leadership current = leadership;
+        String leader = current.leader();
+        synchronized (proposal) {
+            if (leader != null
+                    && !leader.equals(self)
+                    && proposal.sentTerm == current.term()
+                    && now - proposal.sentNanos >= RESEND_NANOS) {
+                proposal.sentNanos = now;
+                network.send(
+                        leader,
+                        new RaftFrame.ForwardedProposal(
+                                proposal.sentTerm, origin, proposal.attemptId, proposal.command));
+            }
+        }
+    }
+
+    /** Extracts a proposal's request ID from the ID of one attempt to send it. */
+    static long requestIdOf(long attemptId) {
+        return attemptId >>> ATTEMPT_BITS;
+    }
+
+    public CompletableFuture<Void> query(PendingLeaderQuery.Kind kind, String member, Duration timeout) {
+        if (stopCause != null) {
+            return CompletableFuture.failedFuture(stoppedException(Outcome.NOT_APPLIED));
+        }
+        if (isQuorumLost()) {
+            return CompletableFuture.failedFuture(LogException.noQuorum(noLeaderMessage.get()));
+        }
+        PendingLeaderQuery query;
+        try {
+            query = queries.submit(kind, member, timeout);
+        } catch (LogException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        if (stopCause != null) {
+            queries.fail(query, stoppedException(Outcome.UNKNOWN));
+        }
+        return query.future;
+    }
+
+    /** Handles a proposal or query frame from another member. */
+    public void handleFrame(String from, RaftFrame frame) {
+        if (frame instanceof RaftFrame.ForwardedProposal forwarded) {
+            handleForwarded(from, forwarded);
+        } else if (frame instanceof RaftFrame.ProposalRejection rejection) {
+            onRejected(rejection.term(), rejection.requestId());
+        } else if (frame instanceof RaftFrame.QueryRequest request) {
+            queries.handleRequest(from, request);
+        } else if (frame instanceof RaftFrame.QueryResponse response) {
+            queries.handleResponse(response);
+        }
+    }
+
+    private void handleForwarded(String from, RaftFrame.ForwardedProposal forwarded) {
+        ProposalDeduplicator.Decision decision = deduplicator.onReceived(forwarded.origin(), forwarded.requestId());
+        if (decision == ProposalDeduplicator.Decision.DROP) {
+            return;
+        }
+        RaftEvent.Proposal event = new RaftEvent.Proposal(
+                forwarded.term(), from, forwarded.origin(), forwarded.requestId(), forwarded.command());
+        if (decision == ProposalDeduplicator.Decision.REJECT_AGAIN || !mailbox.offer(event)) {
+            sendRejection(event);
+        }
+    }
+
+    /** Handles a proposal that the core rejected. */
+    public void onRejected(RaftEffects.RejectedProposal rejected) {
+        RaftEvent.Proposal event = rejected.proposal();
+        if (event.from().equals(self)) {
+            onRejected(event.term(), event.requestId());
+        } else {
+            sendRejection(event);
+        }
+    }
+
+    private void sendRejection(RaftEvent.Proposal event) {
+        deduplicator.onRejected(event.origin(), event.requestId());
+        network.send(event.from(), new RaftFrame.ProposalRejection(event.term(), event.requestId()));
+    }
+
+    private void onRejected(long term, long attemptId) {
+        PendingProposal proposal = pending.get(requestIdOf(attemptId));
+        if (proposal != null) {
+            synchronized (proposal) {
+                if (proposal.sentTerm == term && proposal.attemptId == attemptId) {
+                    proposal.sentTerm = 0; // the next tick resends it
+                }
+            }
+        }
+    }
+
+    /** Forwards the core's result for a read or membership change. */
+    public void onQueryResult(RaftEffects.QueryResult result) {
+        queries.onResult(result);
+    }
+
+    /** Called on the apply thread before the first entry of a later term is applied. */
+    void onNewTermApplied(long term) {
+        appliedTerm = term;
+        pending.forEach(this::reroute);
+    }
+
+    private void reroute(long requestId, PendingProposal proposal) {
+        synchronized (proposal) {
+            if (proposal.sentTerm != 0 && proposal.sentTerm < appliedTerm) {
+                proposal.sentTerm = 0;
+            }
+        }
+        route(requestId, proposal);
+    }
+
+    /** Called on the apply thread after a command has been applied. */
+    void onApplied(RaftEntry entry, byte[] result) {
+        if (entry.origin() == origin) {
+            PendingProposal proposal = remove(requestIdOf(entry.requestId()));
+            if (proposal != null) {
+                callbackExecutor.execute(() -> proposal.future.complete(result));
+            }
+        }
+    }
+
+    /** Called on the apply thread when all entries up to this index have been applied. */
+    void onAppliedUpTo(long index) {
+        queries.onAppliedUpTo(index);
+    }
+
+    /**
+     * Fails the pending commands that a snapshot received from the leader may already include. Its entries are not
+     * applied individually, so their outcome is unknown.
+     */
+    void onSnapshotInstalled(SnapshotMeta meta) {
+        pending.forEach((requestId, proposal) -> {
+            boolean outcomeUnknown;
+            synchronized (proposal) {
+                outcomeUnknown = proposal.sentTerm != 0 && proposal.sentTerm <= meta.term();
+            }
+            if (outcomeUnknown && remove(requestId) != null) {
+                fail(
+                        proposal.future,
+                        new LogException(
+                                Outcome.UNKNOWN,
+                                "this member caught up from a snapshot that may include"
+                                        + " the command; retry with the same request ID"));
+            }
+        });
+        onAppliedUpTo(meta.index());
+    }
+
+    public void onLeadershipChanged(Leadership newLeadership) {
+        leadership = newLeadership;
+        pending.forEach(this::route);
+        queries.onLeaderChanged(newLeadership.leader());
+    }
+
+    private boolean isQuorumLost() {
+        Long since = noLeaderSince;
+        return since != null && leadership.leader() == null && nanoClock.getAsLong() - since >= NO_LEADER_TIMEOUT_NANOS;
+    }
+
+    /** Returns whether {@link #tick} must keep running, because requests are pending or there is no leader. */
+    boolean needsTick() {
+        return !pending.isEmpty() || queries.hasPending() || leadership.leader() == null;
+    }
+
+    /** Fails the requests that have timed out or have waited too long for a leader, and retries the others. */
+    public void tick() {
+        long now = nanoClock.getAsLong();
+        if (leadership.leader() != null) {
+            noLeaderSince = null;
+        } else if (noLeaderSince == null) {
+            noLeaderSince = now;
+        }
+        if (isQuorumLost()) {
+            rejectUnsent();
+        }
+        pending.forEach((requestId, proposal) -> {
+            if (proposal.deadlineNanos - now <= 0) {
+                expire(requestId, proposal);
+            } else {
+                reroute(requestId, proposal);
+                resend(proposal, now);
+            }
+        });
+        queries.tick(now);
+    }
+
+    private void rejectUnsent() {
+        LogException cause = LogException.noQuorum(noLeaderMessage.get());
+        pending.forEach((requestId, proposal) -> {
+            boolean unsent;
+            synchronized (proposal) {
+                unsent = proposal.sentTerm == 0;
+                proposal.sentTerm = unsent ? Long.MAX_VALUE : proposal.sentTerm; // prevents any later send
+            }
+            if (unsent && remove(requestId) != null) {
+                fail(proposal.future, cause);
+            }
+        });
+        queries.rejectIfNoEffect(cause);
+    }
+
+    private void expire(long requestId, PendingProposal proposal) {
+        boolean sent;
+        synchronized (proposal) {
+            sent = proposal.sentTerm != 0;
+            proposal.sentTerm = Long.MAX_VALUE; // prevents any resend
+        }
+        if (remove(requestId) != null) {
+            fail(
+                    proposal.future,
+                    sent
+                            ? new LogException(Outcome.UNKNOWN, "commit was not confirmed within the timeout")
+                            : new LogException(
+                                    Outcome.NOT_APPLIED, "no leader accepted the command within the timeout"));
+        }
+    }
+
+    private @Nullable PendingProposal remove(long requestId) {
+        PendingProposal proposal = pending.remove(requestId);
+        if (proposal != null) {
+            pendingBytes.addAndGet(-proposal.command.length);
+        }
+        return proposal;
+    }
+
+    /** Fails all pending and future requests. */
+    public void stop(Throwable cause) {
+        stopCause = cause;
+        pending.forEach((requestId, proposal) -> {
+            if (remove(requestId) != null) {
+                fail(proposal.future, stoppedException(Outcome.UNKNOWN));
+            }
+        });
+        queries.stop(() -> stoppedException(Outcome.UNKNOWN));
+    }
+
+    private LogException stoppedException(Outcome outcome) {
+        Throwable cause = stopCause;
+        return new LogException(
+                outcome, "this member has stopped: " + (cause == null ? "" : cause.getMessage()), cause);
+    }
+
+    private void fail(CompletableFuture<?> future, LogException cause) {
+        callbackExecutor.execute(() -> future.completeExceptionally(cause));
+    }
+}

@@ -1,0 +1,160 @@
+package io.wgfabric.jgroups;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.core.log.LogException;
+import io.wgfabric.jgroups.raft.PersistentRaftState;
+import io.wgfabric.jgroups.raft.RaftEntry;
+import io.wgfabric.jgroups.wal.WriteAheadLog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+@Tag("integration")
+class OfflineRaftLogTest {
+    @TempDir
+    Path tempDir;
+
+    @SuppressWarnings("NullAway.Init")
+    private RaftTestCluster cluster;
+
+    @BeforeEach
+    void setUp() {
+        cluster = new RaftTestCluster(tempDir);
+    }
+
+    @AfterEach
+    void tearDown() {
+        cluster.close();
+    }
+
+    private OfflineRaftLog openOffline(String id) throws IOException {
+        return OfflineRaftLog.open(tempDir.resolve(id), cluster.name(), id);
+    }
+
+    private static RecordingReplica replay(OfflineRaftLog log) throws IOException {
+        RecordingReplica recorder = new RecordingReplica();
+        log.replay(recorder);
+        return recorder;
+    }
+
+    private RaftTestCluster.TestMember startAlone(String id, long epoch) {
+        RaftTestCluster.TestMember node = cluster.start(id, builder -> builder.epoch(epoch));
+        await().atMost(RaftTestCluster.TIMEOUT).until(node::isLeader);
+        return node;
+    }
+
+    /** Writes a command directly to disk, as if the leader had crashed before any follower acknowledged it. */
+    private void writeUncommitted(String id, String command) throws IOException {
+        try (WriteAheadLog wal = WriteAheadLog.open(tempDir.resolve(id), WriteAheadLog.owner(cluster.name(), id))) {
+            PersistentRaftState state = wal.persistentState();
+            RaftEntry last = state.entries().get(state.entries().size() - 1);
+            RaftEntry next = new RaftEntry(
+                    last.index() + 1, last.term(), RaftEntry.Kind.COMMAND, last.origin(), 99, command.getBytes(UTF_8));
+            wal.append(List.of(next), state.commitIndex());
+        }
+    }
+
+    @Test
+    void recoveryKeepsUncommittedEntries() throws Exception {
+        cluster.startVoters("a", "b", "c").append("one");
+        List.of("a", "b", "c").forEach(cluster::stop);
+        writeUncommitted("a", "two");
+
+        try (OfflineRaftLog log = openOffline("a")) {
+            assertEquals(Set.of("a", "b", "c"), log.voters());
+            assertEquals(List.of("one", "two"), replay(log).commands());
+            log.forceSingleVoter();
+            log.forceSingleVoter();
+            assertEquals(Set.of("a"), log.voters());
+        }
+        RaftTestCluster.TestMember restarted = startAlone("a", 2);
+
+        assertEquals("3", restarted.append("three"));
+        assertEquals(List.of("one", "two", "three"), restarted.replica().commands());
+        assertEquals(Set.of("a"), restarted.log().status().voters());
+    }
+
+    @Test
+    void membersOfDifferentEpochsDoNotConnect() throws Exception {
+        cluster.startVoters("a", "b", "c").append("one");
+        List.of("a", "b", "c").forEach(cluster::stop);
+        try (OfflineRaftLog log = openOffline("a")) {
+            log.forceSingleVoter();
+        }
+        RaftTestCluster.TestMember a = startAlone("a", 2);
+        RaftTestCluster.TestMember b = cluster.start("b");
+        a.append("two");
+        RaftTestCluster.TestMember d = cluster.start("d", builder -> builder.epoch(2));
+        a.addVoter("d");
+        LogException failure = assertThrows(LogException.class, () -> {
+            try {
+                b.log()
+                        .append("lost".getBytes(UTF_8), Duration.ofSeconds(2))
+                        .toCompletableFuture()
+                        .get(10, TimeUnit.SECONDS);
+            } catch (ExecutionException e) {
+                throw e.getCause();
+            }
+        });
+
+        assertEquals(LogException.Outcome.NOT_APPLIED, failure.outcome());
+        assertFalse(b.log().status().connected().contains("a"));
+        assertFalse(a.log().status().connected().contains("b"));
+        assertTrue(d.log().status().connected().contains("a"));
+        assertFalse(b.replica().commands().contains("two"));
+        d.barrier();
+        assertEquals(List.of("one", "two"), d.replica().commands());
+    }
+
+    @Test
+    void logCreatedFromSnapshotReplicatesToNewMember() throws Exception {
+        RecordingReplica source = new RecordingReplica();
+        source.apply(1, "old".getBytes(UTF_8));
+        OfflineRaftLog.create(
+                tempDir.resolve("a"), cluster.name(), "a", source.snapshot().get());
+
+        RaftTestCluster.TestMember a = startAlone("a", 2);
+        a.append("new");
+        RaftTestCluster.TestMember b = cluster.start("b", builder -> builder.epoch(2));
+        a.addVoter("b");
+        b.barrier();
+
+        assertEquals(List.of("old", "new"), b.replica().commands());
+        cluster.stop("b");
+        assertThrows(
+                IllegalStateException.class,
+                () -> OfflineRaftLog.create(
+                        tempDir.resolve("b"),
+                        cluster.name(),
+                        "b",
+                        source.snapshot().get()));
+    }
+
+    @Test
+    void rejectsLogInUseOrOwnedByAnotherMember() throws Exception {
+        cluster.bootstrap("a");
+
+        assertTrue(OfflineRaftLog.exists(tempDir.resolve("a")));
+        assertFalse(OfflineRaftLog.exists(tempDir.resolve("z")));
+        assertThrows(IOException.class, () -> openOffline("a"));
+        cluster.stop("a");
+        assertThrows(IOException.class, () -> OfflineRaftLog.open(tempDir.resolve("a"), cluster.name(), "b"));
+    }
+}

@@ -1,0 +1,98 @@
+package io.wgfabric.jgroups;
+
+import java.io.File;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Runs a Raft member in a child process that can be killed to simulate a machine failure. The process exits when its
+ * standard input is closed.
+ */
+public final class RaftMemberProcess implements AutoCloseable {
+    private final Process process;
+
+    private RaftMemberProcess(Process process) {
+        this.process = process;
+    }
+
+    public static RaftMemberProcess start(
+            String cluster,
+            String id,
+            InetSocketAddress bind,
+            Path directory,
+            boolean bootstrap,
+            List<InetSocketAddress> addresses)
+            throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx256m",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Djava.net.preferIPv4Stack=true",
+                "-cp",
+                System.getProperty("java.class.path"),
+                RaftMemberProcess.class.getName(),
+                cluster,
+                id,
+                Integer.toString(bind.getPort()),
+                directory.toString(),
+                Boolean.toString(bootstrap)));
+        addresses.forEach(address -> command.add(Integer.toString(address.getPort())));
+        File log = directory.resolveSibling(id + ".log").toFile();
+        return new RaftMemberProcess(new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(log)
+                .start());
+    }
+
+    /** Kills the process, like {@code kill -9}. */
+    public void kill() {
+        process.destroyForcibly();
+    }
+
+    /** Suspends the process to simulate a stalled machine. */
+    void pause() throws IOException, InterruptedException {
+        signal("-STOP");
+    }
+
+    void resume() throws IOException, InterruptedException {
+        signal("-CONT");
+    }
+
+    private void signal(String signal) throws IOException, InterruptedException {
+        new ProcessBuilder("kill", signal, Long.toString(process.pid())).start().waitFor();
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly();
+    }
+
+    public static void main(String[] args) throws IOException {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        List<InetSocketAddress> addresses = new ArrayList<>();
+        for (int i = 5; i < args.length; i++) {
+            addresses.add(new InetSocketAddress(loopback, Integer.parseInt(args[i])));
+        }
+        JGroupsLog.Builder builder = JGroupsLog.builder()
+                .cluster(args[0])
+                .self(args[1])
+                .bind(new InetSocketAddress(loopback, Integer.parseInt(args[2])))
+                .directory(Path.of(args[3]))
+                .members(() -> addresses)
+                .plaintext();
+        if (Boolean.parseBoolean(args[4])) {
+            builder.bootstrap();
+        }
+        try (JGroupsLog log = builder.build()) {
+            log.start(new RecordingReplica());
+            while (System.in.read() >= 0) {
+                // block until the parent exits
+            }
+        }
+    }
+}

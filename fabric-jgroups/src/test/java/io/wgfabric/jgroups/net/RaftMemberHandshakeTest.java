@@ -1,0 +1,32 @@
+package io.wgfabric.jgroups.net;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.wgfabric.jgroups.GoldenFiles;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+class RaftMemberHandshakeTest {
+
+    /**
+     * Verifies that the handshake's encoding matches the golden file. Managers of different versions exchange
+     * handshakes during a rolling upgrade.
+     */
+    @Test
+    void encodingMatchesGoldenFile() throws Exception {
+        RaftMemberHandshake handshake = new RaftMemberHandshake("c-1.2", "m1", 0x0102030405060708L, -2, "10.0.0.1", 7800);
+        assertEquals(handshake, RaftMemberHandshake.decode(handshake.encode()));
+        GoldenFiles.check("connection/Greeting", handshake, handshake.encode());
+    }
+
+    @Test
+    void rejectsTruncatedHandshakeAndUnknownVersion() {
+        byte[] encoded = new RaftMemberHandshake("c", "m", 1, 2, "h", 3).encode();
+        byte[] truncated = new byte[5];
+        System.arraycopy(encoded, 0, truncated, 0, truncated.length);
+        assertThrows(IOException.class, () -> RaftMemberHandshake.decode(truncated));
+        encoded[0] = 2;
+        assertThrows(IOException.class, () -> RaftMemberHandshake.decode(encoded));
+    }
+}

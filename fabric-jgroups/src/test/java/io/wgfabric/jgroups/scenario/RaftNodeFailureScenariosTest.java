@@ -1,0 +1,159 @@
+package io.wgfabric.jgroups.scenario;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.LogException.Outcome;
+import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.jgroups.JGroupsLog;
+import io.wgfabric.jgroups.RaftMemberProcess;
+import io.wgfabric.jgroups.RecordingReplica;
+import io.wgfabric.jgroups.TestPorts;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the layers above the Raft core (threads, forwarding, halting) with complete members on the loopback address.
+ */
+class RaftNodeFailureScenariosTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final int COMMANDS = 300;
+
+    private final String cluster = "live-" + Long.toHexString(System.nanoTime());
+    private final List<InetSocketAddress> addresses =
+            List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
+
+    private JGroupsLog startMember(String id, Path directory, RecordingReplica replica) {
+        JGroupsLog.Builder builder = JGroupsLog.builder()
+                .cluster(cluster)
+                .self(id)
+                .bind(addresses.get(id.charAt(0) - 'a'))
+                .directory(directory.resolve(id))
+                .members(() -> addresses)
+                .plaintext();
+        if (id.equals("a")) {
+            builder.bootstrap();
+        }
+        JGroupsLog log = builder.build();
+        log.start(replica);
+        return log;
+    }
+
+    private static void awaitLeader(JGroupsLog log, String leader) {
+        await().atMost(TIMEOUT).until(() -> leader.equals(log.status().leader()));
+    }
+
+    private static <T> T get(CompletionStage<T> stage) throws Exception {
+        return stage.toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    /**
+     * Verifies that a leader whose disk is full halts and that the other members elect a new leader. The caller of the
+     * write that failed gets an unknown outcome.
+     */
+    @Test
+    @Tag("host")
+    void s18_leaderWithFullDiskHaltsAndRecoversConsistently(@TempDir Path directory) throws Exception {
+        RecordingReplica replicaOfB = new RecordingReplica();
+        try (SmallTmpfs disk = SmallTmpfs.mount(directory.resolve("a"));
+                JGroupsLog b = startMember("b", directory, replicaOfB);
+                JGroupsLog c = startMember("c", directory, new RecordingReplica())) {
+            RecordingReplica replicaOfA = new RecordingReplica();
+            try (JGroupsLog a = startMember("a", directory, replicaOfA)) {
+                awaitLeader(b, "a");
+                awaitLeader(c, "a");
+                get(a.addVoter("b", TIMEOUT));
+                get(a.addVoter("c", TIMEOUT));
+                get(a.append("one".getBytes(UTF_8), TIMEOUT));
+                disk.fill();
+                ExecutionException failure = assertThrows(
+                        ExecutionException.class, () -> get(a.append(new byte[3 * SmallTmpfs.PAGE_BYTES], TIMEOUT)));
+                assertSame(
+                        Outcome.UNKNOWN,
+                        assertInstanceOf(LogException.class, failure.getCause()).outcome());
+                await().atMost(TIMEOUT).until(() -> replicaOfA.haltCause() != null);
+                assertSame(LogStatus.Role.HALTED, a.status().role());
+                get(b.append("two".getBytes(UTF_8), TIMEOUT));
+            }
+            disk.free();
+            RecordingReplica restartedReplica = new RecordingReplica();
+            try (JGroupsLog a = startMember("a", directory, restartedReplica)) {
+                get(a.barrier(TIMEOUT));
+                get(b.barrier(TIMEOUT));
+                assertEquals(replicaOfB.commands(), restartedReplica.commands());
+            }
+        }
+    }
+
+    /**
+     * Verifies that commands forwarded to a leader that crashes all complete, and none is applied twice. They keep
+     * their identity across leaders.
+     */
+    @Test
+    void s20_forwardedCommandsCompleteAtMostOnceAfterLeaderCrash(@TempDir Path directory) throws Exception {
+        RecordingReplica replicaOfB = new RecordingReplica();
+        RecordingReplica replicaOfC = new RecordingReplica();
+        try (RaftMemberProcess a =
+                        RaftMemberProcess.start(cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
+                JGroupsLog b = startMember("b", directory, replicaOfB);
+                JGroupsLog c = startMember("c", directory, replicaOfC)) {
+            awaitLeader(b, "a");
+            awaitLeader(c, "a");
+            get(c.addVoter("b", TIMEOUT));
+            get(c.addVoter("c", TIMEOUT));
+            List<CompletableFuture<byte[]>> futures = new ArrayList<>();
+            for (int i = 0; i < COMMANDS; i++) {
+                futures.add(
+                        c.append(Integer.toString(i).getBytes(UTF_8), TIMEOUT).toCompletableFuture());
+                if (i == COMMANDS / 2) {
+                    a.kill();
+                }
+            }
+            List<String> acknowledged = new ArrayList<>();
+            for (int i = 0; i < COMMANDS; i++) {
+                if (hasSucceeded(futures.get(i))) {
+                    acknowledged.add(Integer.toString(i));
+                }
+            }
+            get(b.barrier(TIMEOUT));
+            get(c.barrier(TIMEOUT));
+            List<String> applied = replicaOfC.commands();
+            assertEquals(replicaOfB.commands(), applied);
+            assertTrue(applied.containsAll(acknowledged));
+            assertTrue(
+                    acknowledged.size() > COMMANDS / 2,
+                    "too few commands acknowledged after failover: " + acknowledged.size());
+            for (String command : applied) {
+                assertEquals(1, Collections.frequency(applied, command), command);
+            }
+        }
+    }
+
+    /** Waits for a request to complete and returns whether it succeeded. */
+    private static boolean hasSucceeded(CompletableFuture<byte[]> future) throws Exception {
+        try {
+            get(future);
+            return true;
+        } catch (ExecutionException failure) {
+            assertInstanceOf(LogException.class, failure.getCause());
+            return false;
+        }
+    }
+}

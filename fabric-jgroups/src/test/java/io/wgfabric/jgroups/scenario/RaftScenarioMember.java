@@ -1,0 +1,71 @@
+package io.wgfabric.jgroups.scenario;
+
+import io.wgfabric.jgroups.scenario.RaftScenarioNetwork.Envelope;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * A running Raft member under the control of a scenario test. Any method may throw {@link SimulatedCrash}, after which
+ * the process is gone but its written data remains.
+ */
+interface RaftScenarioMember {
+
+    /**
+     * Tells this member which members it can currently reach.
+     *
+     * @param reachable the reachable members, including this one, oldest first
+     */
+    void connect(List<String> reachable);
+
+    void receive(Envelope envelope);
+
+    void tick(long millis);
+
+    /** Simulates an election timeout without contact from the leader. */
+    void expireLeaderLease();
+
+    /**
+     * Runs one election attempt.
+     *
+     * @param deliver delivers the messages among the participants that match a filter
+     * @param whileCollectingVotes runs after votes have been requested and before any arrives
+     */
+    void campaign(Consumer<Predicate<Envelope>> deliver, Runnable whileCollectingVotes);
+
+    boolean isLeader();
+
+    long term();
+
+    /** Proposes a command on this member only. */
+    void propose(ScenarioClientRequest request);
+
+    /** Starts a linearizable read. */
+    void read(ScenarioClientRequest request, Consumer<List<String>> onResult);
+
+    void changeMembership(ScenarioClientRequest request, String member, boolean add);
+
+    /** Removes this member from the voters, using the implementation's documented procedure. */
+    void leave(ScenarioClientRequest request);
+
+    /** Takes a snapshot and compacts the log up to it. */
+    void snapshot();
+
+    List<String> appliedCommands();
+
+    /** Returns the commands on this member's disk. */
+    Set<String> storedCommands();
+
+    Collection<String> voters();
+
+    /** Schedules a crash just before the n-th disk write from now; 0 is the next one. */
+    void crashAt(int operation);
+
+    /** Sets a hook that runs once, after this member starts to process entries and before it writes them. */
+    void beforeAppend(Runnable hook);
+
+    /** Kills the process, like {@code kill -9}. */
+    void crash();
+}

@@ -1,0 +1,108 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.core.wire.NodeInfo;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects a node identity that is in use on two hosts because its host or data directory was cloned. Heartbeats then
+ * alternate between two agent processes, whereas after a restart the old process stays silent. Each manager detects
+ * this independently; agents alternate between two managers, so one of them does. Thread-safe.
+ */
+final class ClonedNodeDetector {
+    private static final Logger LOGGER = System.getLogger(ClonedNodeDetector.class.getName());
+
+    /** How long an agent process is considered running after its last heartbeat. */
+    private static final long WINDOW_NANOS = Duration.ofSeconds(90).toNanos();
+
+    private final Map<NodeId, SightingHistory> histories = new ConcurrentHashMap<>();
+    private final LongSupplier ticker;
+
+    /** An agent process, with the source address and time of its last heartbeat. */
+    private record AgentSighting(String instanceId, String address, long seenAt) {}
+
+    /**
+     * The last two agent processes seen for a node.
+     *
+     * @param conflictAt when the earlier process reappeared
+     */
+    private record SightingHistory(
+            AgentSighting latest,
+            @Nullable AgentSighting previous,
+            @Nullable Long conflictAt) {}
+
+    private final AtomicLong lastCleanup = new AtomicLong();
+
+    ClonedNodeDetector() {
+        this(System::nanoTime);
+    }
+
+    ClonedNodeDetector(LongSupplier ticker) {
+        this.ticker = ticker;
+        lastCleanup.set(ticker.getAsLong());
+    }
+
+    /**
+     * Records which agent process sent a node's heartbeat, and from which address.
+     *
+     * @param instanceId the agent's process instance ID, or null if the node does not report one
+     */
+    void onHeartbeat(NodeId node, @Nullable String instanceId, String address) {
+        if (instanceId != null) {
+            boolean alreadyDetected = warningFor(node).isPresent();
+            AgentSighting sighting = new AgentSighting(instanceId, address, ticker.getAsLong());
+            histories.merge(
+                    node, new SightingHistory(sighting, null, null), (history, initial) -> next(history, sighting));
+            warningFor(node)
+                    .filter(warning -> !alreadyDetected)
+                    .ifPresent(warning -> LOGGER.log(Level.WARNING, "Node {0} {1}", node, warning));
+            evictExpired(sighting.seenAt());
+        }
+    }
+
+    private void evictExpired(long now) {
+        long last = lastCleanup.get();
+        if (now - last > WINDOW_NANOS && lastCleanup.compareAndSet(last, now)) {
+            histories.values().removeIf(history -> now - history.latest().seenAt() > WINDOW_NANOS);
+        }
+    }
+
+    private static SightingHistory next(SightingHistory history, AgentSighting sighting) {
+        if (history.latest().instanceId().equals(sighting.instanceId())) {
+            return new SightingHistory(sighting, history.previous(), history.conflictAt());
+        }
+        AgentSighting previous = history.previous();
+        boolean alternating = previous != null
+                && previous.instanceId().equals(sighting.instanceId())
+                && sighting.seenAt() - previous.seenAt() < WINDOW_NANOS;
+        return new SightingHistory(
+                sighting, history.latest(), alternating ? Long.valueOf(sighting.seenAt()) : history.conflictAt());
+    }
+
+    /** Returns a one-line warning with the remedy if the node appears to be cloned. */
+    Optional<String> warningFor(NodeId node) {
+        SightingHistory history = histories.get(node);
+        AgentSighting other = history == null ? null : history.previous();
+        Long conflictAt = history == null ? null : history.conflictAt();
+        if (history == null || other == null || conflictAt == null || ticker.getAsLong() - conflictAt > WINDOW_NANOS) {
+            return Optional.empty();
+        }
+        String first = history.latest().address().compareTo(other.address()) < 0
+                ? history.latest().address()
+                : other.address();
+        String second = first.equals(history.latest().address())
+                ? other.address()
+                : history.latest().address();
+        return Optional.of(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX + ", " + first + " and " + second
+                + ", probably because its host was cloned: on the clone,"
+                + " delete the node's data directory and join again");
+    }
+}

@@ -1,0 +1,94 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.manager.rest.routing.ApiRoute;
+import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.watch.NetmapUpdate;
+import io.wgfabric.manager.rest.watch.NetmapStream;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Objects;
+
+/** Handles {@code GET /v1/watch}, which streams netmap updates as JSON lines. */
+final class NetmapStreamResource {
+    /** The maximum length of the netmap signing key's thumbprint in a request: SHA-256 in Base64url. */
+    private static final int MAX_SIGNER_LENGTH = 43;
+
+    private final NetmapBroadcaster broadcaster;
+    private final ManagerMetrics metrics;
+
+    NetmapStreamResource(NetmapBroadcaster broadcaster, ManagerMetrics metrics) {
+        this.broadcaster = broadcaster;
+        this.metrics = metrics;
+    }
+
+    void watch(RestExchange exchange) {
+        NetmapUpdate.WatchPosition position = parsePosition(exchange);
+        String unavailableReason = broadcaster.unavailableReason();
+        if (unavailableReason != null) {
+            throw new ProblemDetailsException(503, ProblemType.UNAVAILABLE, unavailableReason);
+        }
+        if (!(exchange.caller() instanceof ApiCaller.Member member)
+                || !broadcaster.hasRoom(member.node().id())) {
+            throw new ProblemDetailsException(
+                    503,
+                    ProblemType.OVERLOADED,
+                    "this manager has reached its watch stream limit; try another manager");
+        }
+        exchange.header("Content-Type", "application/x-ndjson").header("Cache-Control", "no-store");
+        if (exchange.request().method().equals(ApiRoute.GET)) {
+            X509Certificate certificate =
+                    Objects.requireNonNull(exchange.request().certificates())[0];
+            int caGeneration = broadcaster.caGenerationOf(certificate);
+            exchange.request().connection().disableTimeout();
+            exchange.stream(output -> serve(
+                    member.node().id(), position, certificate.getNotAfter().toInstant(), caGeneration, output));
+        }
+    }
+
+    private void serve(
+            NodeId node,
+            NetmapUpdate.WatchPosition position,
+            Instant expires,
+            int caGeneration,
+            RestResponse.StreamOutput output) {
+        NetmapStream stream = new NetmapStream(
+                node,
+                position,
+                expires,
+                caGeneration,
+                output,
+                broadcaster.writers(),
+                metrics::recordFanOut,
+                broadcaster::remove);
+        output.onDisconnect(stream::end);
+        broadcaster.add(stream);
+    }
+
+    /** Parses which netmap version the node already has, or returns {@code NONE} if the request names none. */
+    private static NetmapUpdate.WatchPosition parsePosition(RestExchange exchange) {
+        String epoch = exchange.queryParam("epoch");
+        String revision = exchange.queryParam("revision");
+        String signer = exchange.queryParam("signer");
+        if (epoch == null && revision == null && signer == null) {
+            return NetmapUpdate.WatchPosition.NONE;
+        }
+        try {
+            if (epoch != null && revision != null && (signer == null || signer.length() <= MAX_SIGNER_LENGTH)) {
+                StateVersion version = new StateVersion(Long.parseLong(epoch), new Revision(Long.parseLong(revision)));
+                return new NetmapUpdate.WatchPosition(version, signer);
+            }
+        } catch (IllegalArgumentException e) {
+            throw RestEndpointHelper.invalid("query parameters 'epoch' and 'revision' must be non-negative integers");
+        }
+        throw RestEndpointHelper.invalid("query parameters 'epoch' and 'revision' must be set together;"
+                + " 'signer' requires both and must be a key thumbprint");
+    }
+}

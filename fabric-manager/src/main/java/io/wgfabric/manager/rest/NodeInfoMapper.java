@@ -1,0 +1,149 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.NodeInfo.NodeStatus;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Builds a node's API representation from the replicated state and its heartbeats. */
+final class NodeInfoMapper {
+    static final String PENDING = "pending";
+    static final String QUARANTINED = "quarantined";
+
+    private NodeInfoMapper() {}
+
+    static NodeInfo of(Node node, RestApiContext context, @Nullable Boolean stale) {
+        if (node.isDevice()) {
+            return ofDevice(node, context, stale);
+        }
+        Optional<NodePresenceTracker.LastHeartbeat> lastHeartbeat =
+                context.presence().last(node.id());
+        String drift = context.drift().describe(node.id());
+        return NodeInfo.of(
+                node,
+                describeStatus(node, context, lastHeartbeat),
+                lastHeartbeat
+                        .map(last -> last.at().truncatedTo(ChronoUnit.MILLIS))
+                        .orElse(null),
+                lastHeartbeat
+                        .map(last -> NodeInfo.HeartbeatInfo.of(last.heartbeat(), drift, last.from()))
+                        .orElse(null),
+                null,
+                stale);
+    }
+
+    static NodeInfo of(RemovedNode removed) {
+        return NodeInfo.of(
+                removed.node(),
+                new NodeStatus("removed", removed.removed(), removed.cause(), describeActor(removed.by())),
+                null,
+                null,
+                null,
+                null);
+    }
+
+    private static NodeInfo ofDevice(Node node, RestApiContext context, @Nullable Boolean stale) {
+        Optional<NodePresenceTracker.DeviceSession> session = context.presence().deviceSession(node.id());
+        Instant handshake = session.map(last -> last.handshake().truncatedTo(ChronoUnit.SECONDS))
+                .orElse(null);
+        NodeName gateway = Optional.ofNullable(node.routing().gateway())
+                .flatMap(context.fabric().view()::node)
+                .map(Node::name)
+                .orElse(null);
+        boolean live =
+                session.filter(last -> last.isLive(context.presence().now())).isPresent();
+        NodeStatus status = new NodeStatus(
+                live ? "online" : "offline",
+                handshake == null ? node.status().since() : handshake,
+                live ? "active session with a gateway" : "no session with a gateway",
+                null);
+        NodeInfo.DeviceState state = session.map(NodePresenceTracker.DeviceSession::report)
+                .map(report -> new NodeInfo.DeviceState(
+                        gateway,
+                        node.expires(),
+                        report.endpoint(),
+                        /* receivedBytes= */ report.sentBytes(),
+                        /* sentBytes= */ report.receivedBytes()))
+                .orElse(new NodeInfo.DeviceState(gateway, node.expires(), null, 0, 0));
+        return NodeInfo.of(
+                node,
+                node.isActive() ? status : describeStatus(node, context, Optional.empty()),
+                handshake,
+                null,
+                state,
+                stale);
+    }
+
+    private static NodeStatus describeStatus(
+            Node node, RestApiContext context, Optional<NodePresenceTracker.LastHeartbeat> lastHeartbeat) {
+        NodePresenceTracker presence = context.presence();
+        String status = status(node, presence);
+        String by =
+                node.status().by() == null ? null : describeActor(node.status().by());
+        if (!node.isActive()) {
+            return new NodeStatus(
+                    status,
+                    node.status().since(),
+                    node.status().cause(),
+                    node.status().until(),
+                    by);
+        }
+        String receivedBy = lastHeartbeat
+                .map(last -> "manager " + (last.by() == null ? context.self().text() : last.by()))
+                .orElse(null);
+        Instant silentSince = presence.silentSince(node.id());
+        return switch (presence.status(node.id())) {
+            case ONLINE -> {
+                Instant since =
+                        lastHeartbeat.map(NodePresenceTracker.LastHeartbeat::since).orElse(silentSince);
+                Optional<String> cloneWarning =
+                        context.observedEndpoints().cloneDetector().warningFor(node.id());
+                if (cloneWarning.isPresent()) {
+                    yield new NodeStatus(status, since, cloneWarning.get(), receivedBy);
+                }
+                yield since.isBefore(node.status().since())
+                        ? new NodeStatus(
+                                status, node.status().since(), node.status().cause(), by)
+                        : new NodeStatus(status, since, "sending heartbeats", receivedBy);
+            }
+            case SUSPECT ->
+                lastHeartbeat.isEmpty()
+                        ? new NodeStatus(status, silentSince, "no heartbeat yet", null)
+                        : new NodeStatus(
+                                status,
+                                silentSince.plus(NodePresenceTracker.SUSPECT_AFTER),
+                                silenceMessage(presence, node),
+                                receivedBy);
+            case OFFLINE ->
+                new NodeStatus(
+                        status,
+                        silentSince.plus(NodePresenceTracker.OFFLINE_AFTER),
+                        silenceMessage(presence, node),
+                        receivedBy);
+        };
+    }
+
+    private static String silenceMessage(NodePresenceTracker presence, Node node) {
+        return "no heartbeat for " + presence.silence(node.id()).toSeconds() + " s";
+    }
+
+    private static String describeActor(Actor actor) {
+        return actor.kind().name().toLowerCase(Locale.ROOT) + " " + actor.id();
+    }
+
+    static String status(Node node, NodePresenceTracker presence) {
+        return switch (node.state()) {
+            case ACTIVE -> presence.status(node.id()).name().toLowerCase(Locale.ROOT);
+            case PENDING -> PENDING;
+            case QUARANTINED -> QUARANTINED;
+        };
+    }
+}

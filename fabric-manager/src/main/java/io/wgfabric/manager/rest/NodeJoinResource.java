@@ -1,0 +1,68 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.manager.rest.auth.AuthFilter;
+import io.wgfabric.manager.rest.routing.ApiCaller;
+import io.wgfabric.manager.rest.routing.ProblemDetailsException;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import java.util.concurrent.CompletionStage;
+
+/** REST endpoint at which a node joins the cluster. */
+final class NodeJoinResource {
+    private final RestApiContext context;
+    private final RestEndpointHelper support;
+    private final AuthFilter auth;
+    private final ManagerMetrics metrics;
+
+    NodeJoinResource(RestApiContext context, RestEndpointHelper support, AuthFilter auth, ManagerMetrics metrics) {
+        this.context = context;
+        this.support = support;
+        this.auth = auth;
+        this.metrics = metrics;
+    }
+
+    void join(RestExchange exchange) {
+        ApiCaller caller = exchange.caller();
+        JoinRequest request;
+        try {
+            request = parseRequest(exchange);
+        } catch (ProblemDetailsException e) {
+            auth.rateLimitAnonymous(caller);
+            throw e;
+        }
+        if (!context.admission().wouldAdmit(request.token())) {
+            auth.rateLimitAnonymous(caller);
+        }
+        long startNanos = System.nanoTime();
+        exchange.header("Cache-Control", "no-store");
+        CompletionStage<JoinResponse> result = context.admission().join(request, caller.remoteAddress());
+        support.respondAsync(
+                exchange,
+                result.whenComplete((response, failure) -> {
+                    metrics.recordJoin(failure, System.nanoTime() - startNanos);
+                    if (failure == null) {
+                        exchange.request()
+                                .connection()
+                                .markAuthenticated(response.node().id().text());
+                    }
+                }),
+                200,
+                response -> response);
+    }
+
+    private static JoinRequest parseRequest(RestExchange exchange) {
+        JoinRequest request = RestEndpointHelper.parseBody(exchange, JoinRequest.class);
+        if (request.request() == null
+                || request.token() == null
+                || request.role() == null
+                || request.keys() == null
+                || request.endpoints() == null
+                || request.certificateRequest() == null) {
+            throw RestEndpointHelper.invalid(
+                    "join request must have the fields request, token, role, keys, endpoints and certificateRequest");
+        }
+        return request;
+    }
+}

@@ -1,0 +1,57 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.DeviceAdmission;
+import io.wgfabric.core.NodeAdmission;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.manager.NetmapPublisher;
+import io.wgfabric.core.manager.PresharedKeyIssuer;
+import io.wgfabric.core.manager.RejectionAggregator;
+import io.wgfabric.core.manager.SealingKeyRotation;
+import io.wgfabric.core.manager.SigningKeyRotation;
+import io.wgfabric.core.presence.NetmapDriftDetector;
+import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.wire.Heartbeat;
+import java.time.InstantSource;
+
+/**
+ * The manager services on which the REST API depends.
+ *
+ * @param self this manager's node ID
+ * @param clock the cluster time
+ */
+public record RestApiContext(
+        ReplicatedFabric fabric,
+        ClusterKeyring keyring,
+        NodeAdmission admission,
+        TokenIssuer tokens,
+        SealingKeyRotation sealing,
+        SigningKeyRotation signing,
+        PresharedKeyIssuer preshared,
+        DeviceAdmission devices,
+        NetmapPublisher netmaps,
+        RejectionAggregator refusals,
+        NodePresenceTracker presence,
+        ObservedPeerEndpoints observedEndpoints,
+        NetmapDriftDetector drift,
+        NodeId self,
+        InstantSource clock) {
+
+    /** Returns the advertised {@code HOST:PORT} of this manager's REST API. */
+    String apiAddress() {
+        return fabric.view().node(self).map(Node::services).orElseThrow().api();
+    }
+
+    /** Compares the netmap that a node reports with the one that this manager would send it. */
+    public void checkDrift(NodeId node, Heartbeat heartbeat, boolean direct) {
+        FabricView view = fabric.view();
+        netmaps.at(view, node, StateVersion.NONE)
+                .ifPresent(published ->
+                        drift.onHeartbeat(node, heartbeat, direct, published, view.stateVersion(), presence.now()));
+    }
+}

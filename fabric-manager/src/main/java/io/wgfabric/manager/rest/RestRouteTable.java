@@ -1,0 +1,469 @@
+package io.wgfabric.manager.rest;
+
+import static io.wgfabric.manager.rest.routing.AccessRequirement.ADMIN;
+import static io.wgfabric.manager.rest.routing.AccessRequirement.ANYONE;
+import static io.wgfabric.manager.rest.routing.AccessRequirement.ITSELF;
+import static io.wgfabric.manager.rest.routing.AccessRequirement.LEAVING;
+import static io.wgfabric.manager.rest.routing.AccessRequirement.LOOPBACK;
+import static io.wgfabric.manager.rest.routing.AccessRequirement.MANAGER;
+import static io.wgfabric.manager.rest.routing.AccessRequirement.NODE;
+import static io.wgfabric.manager.rest.routing.AccessRequirement.OPERATOR;
+import static io.wgfabric.manager.rest.routing.AccessRequirement.PENDING;
+import static io.wgfabric.manager.rest.routing.AccessRequirement.RENEWING;
+import static io.wgfabric.manager.rest.routing.AccessRequirement.VIEWER;
+import static io.wgfabric.manager.rest.routing.ApiRoute.DELETE;
+import static io.wgfabric.manager.rest.routing.ApiRoute.GET;
+import static io.wgfabric.manager.rest.routing.ApiRoute.POST;
+import static io.wgfabric.manager.rest.routing.ApiRoute.PUT;
+
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.net.DnsSettings;
+import io.wgfabric.api.net.PoolUsage;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.AddressInfo;
+import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.ApiResponses;
+import io.wgfabric.core.wire.BuildVersion;
+import io.wgfabric.core.wire.CertificateRequest;
+import io.wgfabric.core.wire.CertificateResponse;
+import io.wgfabric.core.wire.CreateOperatorResponse;
+import io.wgfabric.core.wire.DeviceMessages;
+import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.core.wire.HeartbeatResponse;
+import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.OperatorInfo;
+import io.wgfabric.core.wire.PresharedKeyRequest;
+import io.wgfabric.core.wire.PresharedKeyResponse;
+import io.wgfabric.core.wire.SigningKeyInfo;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.core.wire.TokenInfo;
+import io.wgfabric.manager.rest.auth.AuthFilter;
+import io.wgfabric.manager.rest.auth.OidcAuthenticator;
+import io.wgfabric.manager.rest.auth.WebUiSessionStore;
+import io.wgfabric.manager.rest.openapi.OpenApiGenerator;
+import io.wgfabric.manager.rest.routing.AccessRequirement;
+import io.wgfabric.manager.rest.routing.ApiRoute;
+import io.wgfabric.manager.rest.routing.RestExchange;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import java.nio.charset.StandardCharsets;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+
+/** Declares all REST routes with their handlers, request and response types, and allowed callers. */
+final class RestRouteTable {
+    private final NetmapStreamResource watches;
+    private final NodeResource nodes;
+    private final JoinTokenResource tokens;
+    private final StatusResource status;
+    private final IpAddressResource addresses;
+    private final BackupResource backups;
+    private final NodeJoinResource joins;
+    private final OperatorResource operators;
+    private final SigningKeyResource signing;
+    private final MeshSettingsResource mesh;
+    private final NodeConnectivityResource pairs;
+    private final AccessPolicyResource policies;
+    private final DnsResource dns;
+    private final DeviceResource devices;
+    private final CertificateResource certificates;
+    private final WebUiSessionResource sessions;
+    private final ManagerMetrics metrics;
+    private final List<ApiRoute> table;
+    private final byte[] openApiDocument;
+
+    RestRouteTable(
+            RestApiContext context,
+            AuthFilter auth,
+            WebUiSessionStore sessionStore,
+            OidcAuthenticator oidc,
+            ManagerMetrics metrics,
+            NetmapBroadcaster broadcaster) {
+        RestEndpointHelper support = new RestEndpointHelper(context.fabric());
+        watches = new NetmapStreamResource(broadcaster, metrics);
+        this.metrics = metrics;
+        nodes = new NodeResource(context, support, broadcaster);
+        tokens = new JoinTokenResource(context, support);
+        status = new StatusResource(context, support);
+        addresses = new IpAddressResource(context, support);
+        backups = new BackupResource(context, support);
+        joins = new NodeJoinResource(context, support, auth, metrics);
+        operators = new OperatorResource(context, support);
+        signing = new SigningKeyResource(context, support);
+        mesh = new MeshSettingsResource(context, support);
+        pairs = new NodeConnectivityResource(context, support);
+        policies = new AccessPolicyResource(context, support);
+        dns = new DnsResource(context, support);
+        devices = new DeviceResource(context, support);
+        certificates = new CertificateResource(context);
+        sessions = new WebUiSessionResource(context, support, auth, sessionStore, oidc);
+        table = Stream.concat(apiRoutes().stream(), WebUiAssets.routes().stream())
+                .toList();
+        openApiDocument = Json.mapper().writeValueAsBytes(OpenApiGenerator.document(table, BuildVersion.text()));
+    }
+
+    private List<ApiRoute> apiRoutes() {
+        return List.of(
+                route(POST, "/v1/join", joins::join, ANYONE)
+                        .withSummary("Joins a node with a join token and returns its certificate and netmap.")
+                        .accepts(JoinRequest.class)
+                        .returns(JoinResponse.class)
+                        // The request ID in the body makes this idempotent.
+                        .withoutIdempotencyKey()
+                        .failsWith(403, 404, 409),
+                route(GET, "/v1/netmap", nodes::netmap, NODE)
+                        .withSummary("Returns the signed netmap as a compact JWS.")
+                        .produces("application/jose"),
+                route(GET, "/v1/watch", watches::watch, NODE, PENDING)
+                        .withSummary("Streams netmap updates as JSON lines.")
+                        .query("epoch", long.class, "Epoch of the latest netmap that the node has seen.")
+                        .query(
+                                "revision",
+                                long.class,
+                                "Revision of the latest netmap that the node has seen; the stream resumes from it.")
+                        .query(
+                                "signer",
+                                String.class,
+                                "Thumbprint of the key that signed that netmap. Omit it to receive a full netmap.")
+                        .produces("application/x-ndjson"),
+                route(POST, "/v1/heartbeat", nodes::heartbeat, NODE, PENDING)
+                        .withSummary("Records a node's heartbeat and returns its observed endpoint.")
+                        .query(
+                                "rest",
+                                boolean.class,
+                                "Requests permission to skip heartbeats while the"
+                                        + " node's watch stream acknowledges probes.")
+                        .accepts(Heartbeat.class)
+                        .returns(HeartbeatResponse.class)
+                        .withoutIdempotencyKey(),
+                route(GET, "/v1/nodes", nodes::list, VIEWER, MANAGER)
+                        .withSummary("Lists nodes, ordered by ID.")
+                        .query("all", boolean.class, "Include removed nodes.")
+                        .returnsPage(NodeInfo.class),
+                route(GET, "/v1/nodes/{id}", nodes::show, VIEWER, MANAGER, ITSELF, PENDING)
+                        .withSummary("Returns a node by ID or name.")
+                        .query("all", boolean.class, "Return the node even if it was removed.")
+                        .returns(NodeInfo.class),
+                route(GET, "/v1/nodes/{id}/pairs", pairs::listForNode, VIEWER, MANAGER, ITSELF)
+                        .withSummary(
+                                "Lists the paths that a node reports to other nodes, ordered by the remote node's ID.")
+                        .returnsPage(ApiResponses.PairInfo.class),
+                route(DELETE, "/v1/nodes/{id}", nodes::remove, OPERATOR, MANAGER, LEAVING)
+                        .withSummary("Permanently removes a node and revokes its join token."
+                                + " A node can also call this to leave the cluster.")
+                        .query("reason", String.class, "Reason for the removal.")
+                        .query("keep-token", boolean.class, "Do not revoke the node's join token."),
+                route(POST, "/v1/nodes/{id}/keys", nodes::publishKey, ITSELF)
+                        .withSummary("Publishes a node's new public key for the interface slot that is being rotated.")
+                        .accepts(ApiRequests.PublishKeyRequest.class)
+                        .returns(NodeInfo.class),
+                route(POST, "/v1/nodes/{id}/preshared-keys", nodes::presharedKeys, ITSELF)
+                        .withSummary("Returns the PSKs for the calling node's pairs. Unknown pairs are omitted.")
+                        .accepts(PresharedKeyRequest.class)
+                        .returns(PresharedKeyResponse.class)
+                        // Read-only.
+                        .withoutIdempotencyKey(),
+                route(POST, "/v1/nodes/{id}/certificate", certificates::renew, RENEWING)
+                        .withSummary("Renews a node's certificate for the same key.")
+                        .accepts(CertificateRequest.class)
+                        .returns(CertificateResponse.class)
+                        // A retry issues another certificate with its own serial number, and either one works.
+                        .withoutIdempotencyKey(),
+                route(PUT, "/v1/nodes/{id}/reach", nodes::updateEndpoints, ITSELF)
+                        .withSummary("Updates the endpoints at which a node is reachable.")
+                        .accepts(ApiRequests.UpdateEndpointsRequest.class)
+                        .returns(NodeInfo.class),
+                route(POST, "/v1/nodes/{id}/rotate", nodes::rotate, OPERATOR, MANAGER, ITSELF)
+                        .withSummary("Starts a rotation of a node's WireGuard keys.")
+                        .returns(NodeInfo.class),
+                route(POST, "/v1/nodes/{id}/quarantine", nodes::quarantine, OPERATOR, MANAGER)
+                        .withSummary("Quarantines a node, removing it from every other node's WireGuard configuration.")
+                        .accepts(ApiRequests.QuarantineRequest.class)
+                        .returns(NodeInfo.class),
+                route(POST, "/v1/nodes/{id}/release", nodes::release, OPERATOR, MANAGER)
+                        .withSummary("Releases a node from quarantine.")
+                        .returns(NodeInfo.class),
+                route(POST, "/v1/nodes/{id}/approve", nodes::approve, OPERATOR, MANAGER)
+                        .withSummary("Approves a pending node.")
+                        .returns(NodeInfo.class),
+                route(POST, "/v1/nodes/{id}/renew", nodes::renew, OPERATOR, MANAGER)
+                        .withSummary("Readmits a node whose certificate expired too long ago to be renewed.")
+                        .returns(NodeInfo.class),
+                route(PUT, "/v1/nodes/{id}/name", nodes::rename, OPERATOR, MANAGER)
+                        .withSummary("Renames a node.")
+                        .accepts(ApiRequests.RenameNodeRequest.class)
+                        .returns(NodeInfo.class),
+                route(PUT, "/v1/nodes/{id}/tags", nodes::setTags, OPERATOR, MANAGER)
+                        .withSummary("Replaces all tags of a node.")
+                        .accepts(ApiRequests.SetTagsRequest.class)
+                        .returns(NodeInfo.class),
+                route(PUT, "/v1/nodes/{id}/hub", nodes::setHub, OPERATOR, MANAGER)
+                        .withSummary("Sets whether a node is a hub, which relays traffic"
+                                + " between nodes that have no direct tunnel.")
+                        .accepts(ApiRequests.SetHubRequest.class)
+                        .returns(NodeInfo.class),
+                route(PUT, "/v1/nodes/{id}/offered-routes", nodes::advertiseRoutes, ITSELF)
+                        .withSummary("Sets the subnet routes that a node advertises.")
+                        .accepts(ApiRequests.SetRoutesRequest.class)
+                        .returns(NodeInfo.class),
+                route(PUT, "/v1/nodes/{id}/routes", nodes::approveRoutes, OPERATOR, MANAGER)
+                        .withSummary("Replaces the approved subset of a node's advertised subnet routes.")
+                        .query(
+                                "same-site",
+                                boolean.class,
+                                "Make this node a standby for other subnet routers at the same site.")
+                        .accepts(ApiRequests.SetRoutesRequest.class)
+                        .returns(NodeInfo.class),
+                route(GET, "/v1/nodes/{id}/gateway-keys", devices::gatewayKeys, ITSELF)
+                        .withSummary("Returns the keys of a gateway's device interface.")
+                        .returns(DeviceMessages.GatewayKeys.class),
+                route(POST, "/v1/devices", devices::add, OPERATOR, MANAGER)
+                        .withSummary(
+                                "Adds a device (a node without an agent). Its configuration file is returned only once.")
+                        .accepts(DeviceMessages.AddDeviceRequest.class)
+                        .returns(201, DeviceMessages.AddDeviceResponse.class),
+                route(POST, "/v1/devices/join", devices::join, ANYONE)
+                        .withSummary("Adds a device using a join token.")
+                        .accepts(DeviceMessages.DeviceJoinRequest.class)
+                        .returns(201, DeviceMessages.AddDeviceResponse.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(403, 409),
+                route(POST, "/v1/devices/import", devices::importServer, ADMIN, MANAGER)
+                        .withSummary(
+                                "Imports a WireGuard server: the gateways replace it, and its peers become devices.")
+                        .accepts(DeviceMessages.DeviceImportRequest.class)
+                        .withoutIdempotencyKey()
+                        .returns(DeviceMessages.GatewayList.class),
+                route(GET, "/v1/gateways", devices::listGateways, VIEWER, MANAGER)
+                        .withSummary("Returns the gateways to which devices connect, and their endpoint.")
+                        .returns(DeviceMessages.GatewayList.class),
+                route(PUT, "/v1/gateways", devices::setGateways, ADMIN, MANAGER)
+                        .withSummary("Updates the gateways, their endpoint or their key.")
+                        .accepts(DeviceMessages.SetGatewaysRequest.class)
+                        .withoutIdempotencyKey()
+                        .returns(DeviceMessages.GatewayList.class),
+                route(GET, "/v1/mesh", mesh::show, VIEWER, MANAGER)
+                        .withSummary("Returns the topology, hubs, automatic key rotation interval and PSK setting.")
+                        .returns(ApiResponses.MeshResponse.class),
+                route(GET, "/v1/mesh/pairs", pairs::listForMesh, VIEWER, MANAGER)
+                        .withSummary("Lists the paths between nodes, ordered by node ID. Each pair"
+                                + " is 'NODE SECONDS' (age of the latest handshake), 'NODE -'"
+                                + " (no handshake yet) or 'NODE via NODE' (relayed).")
+                        .returnsPage(ApiResponses.NodePairReports.class, NodeConnectivityResource.MAX_NODES),
+                route(PUT, "/v1/mesh", mesh::update, ADMIN)
+                        .withSummary("Updates the topology and the automatic key rotation interval.")
+                        .accepts(ApiRequests.MeshSettingsRequest.class)
+                        .returns(ApiResponses.MeshResponse.class),
+                route(PUT, "/v1/mesh/preshared-keys", mesh::setPresharedKeys, ADMIN)
+                        .withSummary("Enables or disables per-pair PSKs. This rotates the keys of every node.")
+                        .accepts(ApiRequests.SetPresharedKeysRequest.class)
+                        .returns(ApiResponses.MeshResponse.class),
+                route(GET, "/v1/policy", policies::show, VIEWER, MANAGER)
+                        .withSummary("Returns the access policy and the nodes that do not enforce it.")
+                        .returns(ApiResponses.PolicyResponse.class),
+                route(PUT, "/v1/policy", policies::set, ADMIN)
+                        .withSummary("Sets the access policy if its embedded tests pass.")
+                        .accepts(AccessPolicy.class)
+                        .returns(ApiResponses.PolicyImpact.class),
+                route(DELETE, "/v1/policy", policies::remove, ADMIN)
+                        .withSummary("Removes the access policy, allowing all traffic between nodes.")
+                        .returns(ApiResponses.PolicyImpact.class),
+                route(POST, "/v1/policy/test", policies::test, VIEWER, MANAGER)
+                        .withSummary("Previews the effect of an access policy without applying it.")
+                        .accepts(AccessPolicy.class)
+                        .returns(ApiResponses.PolicyImpact.class)
+                        .withoutIdempotencyKey(),
+                route(GET, "/v1/policy/explain", policies::explain, VIEWER, MANAGER)
+                        .withSummary("Explains whether a connection is allowed, and by which rule.")
+                        .query("from", String.class, "Source: a node name, ID or address.")
+                        .query(
+                                "to",
+                                String.class,
+                                "Destination: a node name, ID or address, a routed address or subnet, or 'internet'.")
+                        .query("port", String.class, "Protocol and port, e.g. tcp/5432, udp/53 or icmp.")
+                        .returns(ApiResponses.PolicyExplanation.class),
+                route(GET, "/v1/policy/versions", policies::listVersions, VIEWER, MANAGER)
+                        .withSummary("Lists recent versions of the access policy, with the active one last.")
+                        .returns(ApiResponses.PolicyVersionsResponse.class),
+                route(GET, "/v1/dns", dns::list, VIEWER, MANAGER)
+                        .withSummary("Returns the cluster's DNS domain and records.")
+                        .returns(ApiResponses.DnsResponse.class),
+                route(POST, "/v1/dns/records", dns::add, OPERATOR, MANAGER)
+                        .withSummary("Adds a custom DNS record.")
+                        .accepts(ApiRequests.AddDnsRecordRequest.class)
+                        .returns(ApiResponses.DnsResponse.class),
+                route(DELETE, "/v1/dns/records/{name}", dns::remove, OPERATOR, MANAGER)
+                        .withSummary("Removes all custom DNS records with a name.")
+                        .returns(ApiResponses.DnsResponse.class),
+                route(PUT, "/v1/dns/domain", dns::setDomain, ADMIN)
+                        .withSummary("Sets the cluster's DNS domain.")
+                        .accepts(ApiRequests.SetDomainRequest.class)
+                        .returns(ApiResponses.DnsResponse.class),
+                route(PUT, "/v1/dns/upstreams", dns::setUpstream, ADMIN)
+                        .withSummary(
+                                "Sets the upstream DNS servers for a private domain. An empty list removes the rule.")
+                        .accepts(DnsSettings.Upstream.class)
+                        .returns(ApiResponses.DnsResponse.class),
+                route(POST, "/v1/tokens", tokens::create, OPERATOR, MANAGER)
+                        .withSummary("Creates a join token. The token itself is returned only once.")
+                        .accepts(CreateTokenRequest.class)
+                        .returns(201, TokenInfo.CreateTokenResponse.class),
+                route(GET, "/v1/tokens", tokens::list, VIEWER, MANAGER)
+                        .withSummary("Lists join tokens, ordered by ID, without their secrets.")
+                        .returnsPage(TokenInfo.class),
+                route(GET, "/v1/tokens/{id}", tokens::show, VIEWER, MANAGER)
+                        .withSummary("Returns a join token by ID.")
+                        .returns(TokenInfo.TokenDetails.class),
+                route(DELETE, "/v1/tokens/{id}", tokens::revoke, OPERATOR, MANAGER)
+                        .withSummary("Revokes a join token.")
+                        .query("cascade", boolean.class, "Also quarantine the nodes that joined with the token.")
+                        .returns(TokenInfo.class),
+                route(POST, "/v1/sealing-key/rotate", status::rotateSealingKey, ADMIN)
+                        .withSummary("Re-encrypts the cluster secrets with a new sealing key.")
+                        .returns(ApiResponses.SealingKeyRotationResponse.class),
+                route(POST, "/v1/time", status::setTime, ADMIN)
+                        .withSummary(
+                                "Resets the time in the cluster state to the time on which the managers' clocks agree.")
+                        .returns(ApiResponses.SetTimeResponse.class),
+                route(POST, "/v1/operators", operators::create, ADMIN, MANAGER)
+                        .withSummary("Creates an operator from the hash of a secret that the caller generated.")
+                        .accepts(ApiRequests.CreateOperatorRequest.class)
+                        .returns(201, CreateOperatorResponse.class),
+                route(GET, "/v1/operators", operators::list, VIEWER, MANAGER)
+                        .withSummary("Lists operators, ordered by ID.")
+                        .returnsPage(OperatorInfo.class),
+                route(DELETE, "/v1/operators/{operator}", operators::revoke, ADMIN)
+                        .withSummary("Revokes an operator by ID or name."),
+                route(GET, "/v1/identity-provider", operators::showProvider, VIEWER, MANAGER)
+                        .withSummary("Returns the identity provider settings and the mapping from groups to roles.")
+                        .returns(ApiResponses.IdentityProviderResponse.class),
+                route(PUT, "/v1/identity-provider", operators::setProvider, ADMIN)
+                        .withSummary("Sets the identity provider. Role changes apply"
+                                + " immediately, including to open sessions.")
+                        .accepts(ApiRequests.IdentityProviderSettings.class)
+                        .returns(ApiResponses.IdentityProviderResponse.class),
+                route(DELETE, "/v1/identity-provider", operators::removeProvider, ADMIN)
+                        .withSummary("Removes the identity provider, revoking access for all its users.")
+                        .returns(ApiResponses.IdentityProviderResponse.class),
+                route(GET, "/v1/signing-keys", signing::list, VIEWER, MANAGER)
+                        .withSummary("Lists the token, netmap and CA signing keys.")
+                        .returnsPage(SigningKeyInfo.class),
+                route(POST, "/v1/signing-keys/{key}/rotate", signing::rotate, ADMIN)
+                        .withSummary("Starts a signing key rotation, which then completes automatically.")
+                        .returns(SigningKeyInfo.class),
+                route(POST, "/v1/signing-keys/{key}/retire", signing::retire, ADMIN)
+                        .withSummary("Retires the old signing key immediately, invalidating everything it signed.")
+                        .accepts(ApiRequests.RetireKeyRequest.class)
+                        .returns(SigningKeyInfo.class),
+                route(GET, "/v1/ipam/pools", addresses::listPools, VIEWER, MANAGER)
+                        .withSummary("Lists the address pools.")
+                        .returnsPage(PoolUsage.class),
+                route(POST, "/v1/ipam/pools", addresses::addPool, ADMIN)
+                        .withSummary("Adds an address pool.")
+                        .accepts(ApiRequests.AddPoolRequest.class)
+                        .returns(201, PoolUsage.class),
+                route(GET, "/v1/ipam/addresses", addresses::listAddresses, VIEWER, MANAGER)
+                        .withSummary(
+                                "Lists the addresses that are leased, reserved or in cool-down, in ascending order.")
+                        .returnsPage(AddressInfo.class),
+                route(POST, "/v1/ipam/reservations", addresses::reserve, OPERATOR, MANAGER)
+                        .withSummary("Reserves an address for a node name.")
+                        .accepts(ApiRequests.ReserveAddressRequest.class)
+                        .returns(201, AddressInfo.class),
+                route(DELETE, "/v1/ipam/addresses/{address}", addresses::release, OPERATOR, MANAGER)
+                        .withSummary("Removes the reservation of an address or, if it has none, ends its cool-down.")
+                        .returns(AddressInfo.class),
+                route(GET, "/v1/sign-in", sessions::signInOptions, ANYONE)
+                        .withSummary("Returns the caller's session, if any, and the available identity provider.")
+                        .query(
+                                "begin",
+                                String.class,
+                                "Set to 'browser' to start a sign-in at the identity provider and set its cookie.")
+                        .returns(ApiResponses.SignInOptions.class)
+                        .failsWith(424),
+                route(POST, "/v1/sign-in", sessions::redeem, ANYONE)
+                        .withSummary(
+                                "Signs in to the web UI with the code from a sign-in link or the identity provider.")
+                        .accepts(ApiRequests.SignInRequest.class)
+                        .returns(201, ApiResponses.SessionInfo.class)
+                        .withoutIdempotencyKey()
+                        .failsWith(401, 424),
+                route(POST, "/v1/sign-in/links", sessions::createLink, VIEWER)
+                        .withSummary("Creates a single-use link that signs in to this manager as the calling operator.")
+                        .returns(201, ApiResponses.SignInLink.class)
+                        .withoutIdempotencyKey(),
+                route(POST, "/v1/session", sessions::open, VIEWER)
+                        .withSummary("Signs in to the web UI, exchanging the credential"
+                                + " for a session cookie on this manager.")
+                        .returns(201, ApiResponses.SessionInfo.class)
+                        // Each request opens a new session.
+                        .withoutIdempotencyKey(),
+                route(GET, "/v1/session", sessions::show, VIEWER)
+                        .withSummary("Returns the current session.")
+                        .returns(ApiResponses.SessionInfo.class),
+                route(DELETE, "/v1/session", sessions::close, VIEWER)
+                        .withSummary("Signs out of the current session.")
+                        .withoutIdempotencyKey(),
+                route(GET, "/v1/status", status::status, VIEWER, NODE)
+                        .withSummary("Returns a summary of the cluster status.")
+                        .query("exact", boolean.class, "Compute the state digest of the current revision. Admins only.")
+                        .returns(StatusResponse.class),
+                // Managers already hold the full state and the sealing key.
+                route(GET, "/v1/backup", backups::backup, ADMIN, MANAGER)
+                        .withSummary("Returns a sealed backup of the latest state.")
+                        .produces("application/octet-stream"),
+                route(GET, "/v1/audit", status::audit, VIEWER, MANAGER)
+                        .withSummary(
+                                "Returns a page of the audit log: the entries after a cursor, or the latest entries.")
+                        .query("nodes", boolean.class, "Return the log of node-initiated actions instead.")
+                        .query("limit", int.class, "Maximum number of entries to return, from 1 to 1000. Default: 100.")
+                        .query("after", long.class, "Return the entries after this entry number.")
+                        .returns(ApiResponses.AuditPage.class),
+                route(GET, "/healthz", status::liveness, ANYONE)
+                        .withSummary("Liveness check: succeeds if the process is up and its replica has not halted.")
+                        .returns(ApiResponses.HealthResponse.class),
+                route(GET, "/readyz", status::readiness, ANYONE)
+                        .withSummary("Readiness check: succeeds if this manager can serve requests.")
+                        .returns(ApiResponses.HealthResponse.class),
+                route(GET, OpenApiGenerator.PATH, this::serveOpenApi, ANYONE)
+                        .withSummary("Returns this OpenAPI document.")
+                        .returns(JsonNode.class),
+                route(GET, "/metrics", this::serveMetrics, VIEWER, MANAGER, LOOPBACK)
+                        .withSummary("Returns this manager's Prometheus metrics.")
+                        .produces("text/plain"));
+    }
+
+    private static ApiRoute route(
+            String method,
+            String path,
+            Consumer<RestExchange> handler,
+            AccessRequirement first,
+            AccessRequirement... more) {
+        return ApiRoute.of(method, path, EnumSet.of(first, more), handler);
+    }
+
+    List<ApiRoute> all() {
+        return table;
+    }
+
+    /** Returns the comma-separated API addresses of all active managers; see {@link StatusResource#managerApis}. */
+    String managerApis() {
+        return status.managerApis();
+    }
+
+    private void serveMetrics(RestExchange exchange) {
+        RestEndpointHelper.sendBytes(
+                exchange,
+                "text/plain; version=0.0.4; charset=utf-8",
+                metrics.scrape().getBytes(StandardCharsets.UTF_8));
+    }
+
+    private void serveOpenApi(RestExchange exchange) {
+        RestEndpointHelper.sendBytes(exchange, ApiRoute.JSON, openApiDocument);
+    }
+}

@@ -1,0 +1,330 @@
+package io.wgfabric.manager.rest.watch;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.manager.http.RestResponse;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The server side of the long-lived HTTP response that streams netmap updates to one node. Two slots sit between the
+ * publisher and the client, one for the latest netmap update and one for any other message; a new value replaces an
+ * unsent one. The stream tracks its position and fetches what follows it when the client is ready, so a slow client
+ * uses no extra memory and catches up in as few messages as possible. Non-blocking, with at most one write in progress.
+ * Thread-safe.
+ */
+public final class NetmapStream {
+    /** Maximum bytes per write, so that a slow client that is still reading shows progress. */
+    private static final int CHUNK_BYTES = 64 << 10;
+
+    private final NodeId node;
+    private final Instant expires;
+    private final int caGeneration;
+    private final RestResponse.StreamOutput output;
+    private final NetmapStreamProber prober;
+    private final Executor writers;
+    private final LongConsumer onUpdateSent;
+    private final Consumer<NetmapStream> onEnd;
+
+    /** The latest update, whether or not it has been sent. */
+    private @Nullable NetmapUpdate lastUpdate;
+
+    private @Nullable NetmapUpdate pendingUpdate;
+
+    /** The time at which the oldest netmap change still waiting to be sent was published, or null if none. */
+    private @Nullable Long pendingSinceNanos;
+
+    /** The time at which the oldest netmap change now being sent was published, or null if none. */
+    private @Nullable Long sendingSinceNanos;
+
+    private volatile NetmapUpdate.WatchPosition position;
+    private @Nullable ByteBuffer pendingLine;
+
+    /** The line to send first if nothing else is pending; null once anything has been sent. */
+    private @Nullable ByteBuffer initialLine;
+
+    private @Nullable ByteBuffer current;
+    private boolean started;
+    private boolean finalLineQueued;
+    private boolean writing;
+    private boolean ended;
+    private long progressNanos = System.nanoTime();
+
+    /**
+     * Creates a stream.
+     *
+     * @param position the netmap that the node already has
+     * @param expires when the client certificate expires
+     * @param caGeneration the generation of the CA that issued the certificate
+     * @param writers the threads that encrypt and send messages
+     * @param onUpdateSent receives the nanoseconds from publishing an update until it was fully sent
+     * @param onEnd called once when the stream ends, for any reason
+     */
+    public NetmapStream(
+            NodeId node,
+            NetmapUpdate.WatchPosition position,
+            Instant expires,
+            int caGeneration,
+            RestResponse.StreamOutput output,
+            Executor writers,
+            LongConsumer onUpdateSent,
+            Consumer<NetmapStream> onEnd) {
+        this.node = node;
+        this.position = position;
+        this.expires = expires;
+        this.caGeneration = caGeneration;
+        this.output = output;
+        prober = new NetmapStreamProber(output::probe);
+        this.writers = writers;
+        this.onUpdateSent = onUpdateSent;
+        this.onEnd = onEnd;
+    }
+
+    public NodeId node() {
+        return node;
+    }
+
+    public NetmapStreamProber prober() {
+        return prober;
+    }
+
+    public boolean isExpired(Instant now) {
+        return now.isAfter(expires);
+    }
+
+    /** Returns whether the client certificate was issued by a CA older than the given CA version. */
+    public boolean isFromRetiredCa(int oldestGeneration) {
+        return caGeneration < oldestGeneration;
+    }
+
+    /** Returns the netmap version that the node will have once the data being sent has arrived. */
+    public NetmapUpdate.WatchPosition position() {
+        return position;
+    }
+
+    /** Sends the node whatever part of the netmap it does not have yet. */
+    public void publish(NetmapUpdate update) {
+        synchronized (this) {
+            NetmapUpdate previous = lastUpdate;
+            if (ended || finalLineQueued || update == previous) {
+                return;
+            }
+            if (previous != null && !previous.hasSameReceiver(update)) {
+                // The node became a spoke or stopped being one. No delta converts between the two kinds of netmap.
+                position = new NetmapUpdate.WatchPosition(position.version(), null);
+            }
+            lastUpdate = update;
+            pendingSinceNanos = pendingSinceNanos == null ? (Long) System.nanoTime() : pendingSinceNanos;
+            pendingUpdate = update;
+            if (!tryStartWriting()) {
+                return;
+            }
+        }
+        writers.execute(this::writeNext);
+    }
+
+    /** Discards any unsent update, because the node is not allowed to see it. */
+    public synchronized void retract() {
+        pendingUpdate = null;
+        pendingSinceNanos = null;
+        lastUpdate = null;
+    }
+
+    /** Returns the latest update, or null if there has been none. */
+    public synchronized @Nullable NetmapUpdate lastUpdate() {
+        return lastUpdate;
+    }
+
+    /**
+     * Starts the stream immediately with any pending data, or with the given line if the node is up to date. Otherwise
+     * the node would receive nothing until the next change or ping and assume that this manager is down.
+     */
+    public void start(byte[] line) {
+        synchronized (this) {
+            if (ended || started) {
+                return;
+            }
+            initialLine = ByteBuffer.wrap(line).asReadOnlyBuffer();
+            if (!tryStartWriting()) {
+                return;
+            }
+        }
+        writers.execute(this::writeNext);
+    }
+
+    /** Queues a line, replacing any unsent one. */
+    public void offer(byte[] line) {
+        put(line, false);
+    }
+
+    /** Queues the final line, after which the stream ends. */
+    public void finish(byte[] line) {
+        put(line, true);
+    }
+
+    private void put(byte[] line, boolean last) {
+        synchronized (this) {
+            if (ended || finalLineQueued) {
+                return;
+            }
+            pendingLine = ByteBuffer.wrap(line).asReadOnlyBuffer();
+            finalLineQueued = last;
+            if (last) {
+                pendingUpdate = null;
+            }
+            if (!tryStartWriting()) {
+                return;
+            }
+        }
+        writers.execute(this::writeNext);
+    }
+
+    /** Returns whether the caller must start the write loop. The caller must hold the lock. */
+    private boolean tryStartWriting() {
+        if (writing) {
+            return false;
+        }
+        writing = true;
+        progressNanos = System.nanoTime();
+        return true;
+    }
+
+    /** Queues a ping if the stream has been idle for the given time and no write is in progress. */
+    public void ping(byte[] line, long silenceNanos) {
+        synchronized (this) {
+            if (writing || System.nanoTime() - progressNanos < silenceNanos) {
+                return;
+            }
+        }
+        offer(line);
+    }
+
+    /** Returns whether a write has made no progress for the given time. */
+    public synchronized boolean isStalled(long nanos) {
+        return writing && !ended && System.nanoTime() - progressNanos >= nanos;
+    }
+
+    private void writeNext() {
+        ByteBuffer line = nextBuffer();
+        if (line == null) {
+            return;
+        }
+        ByteBuffer chunk;
+        boolean last;
+        synchronized (this) {
+            chunk = line.slice(line.position(), Math.min(CHUNK_BYTES, line.remaining()));
+            line.position(line.position() + chunk.remaining());
+            last = finalLineQueued && pendingLine == null && !line.hasRemaining();
+        }
+        output.write(chunk, last, failure -> {
+            if (failure == null) {
+                onWritten(last);
+            } else {
+                end(failure);
+            }
+        });
+    }
+
+    /** Returns the remainder of the current line, or the next line, or null if there is nothing to write. */
+    private @Nullable ByteBuffer nextBuffer() {
+        while (true) {
+            NetmapUpdate update;
+            synchronized (this) {
+                if (ended || (current != null && current.hasRemaining())) {
+                    return current;
+                }
+                update = pendingUpdate;
+                current = pendingLine == null && update == null ? initialLine : pendingLine;
+                pendingLine = null;
+                if (current != null || update == null) {
+                    writing = current != null;
+                    clearInitialLine();
+                    return current;
+                }
+            }
+            // Runs outside the lock because it may have to encode a full netmap.
+            NetmapUpdate.EncodedUpdate encoded = update.encodeAfter(position);
+            synchronized (this) {
+                if (ended) {
+                    return null;
+                }
+                if (encoded == null && pendingUpdate == update) {
+                    pendingUpdate = null;
+                    pendingSinceNanos = null;
+                } else if (encoded != null && pendingUpdate != null) {
+                    position = encoded.position();
+                    sendingSinceNanos = pendingSinceNanos;
+                    pendingSinceNanos = null;
+                    current = ByteBuffer.wrap(encoded.bytes()).asReadOnlyBuffer();
+                    clearInitialLine();
+                    return current;
+                }
+            }
+        }
+    }
+
+    /**
+     * Discards the stream's opening message, which is not needed once the next write has been chosen. The caller must
+     * hold the lock.
+     */
+    private void clearInitialLine() {
+        started |= current != null;
+        initialLine = null;
+    }
+
+    private void onWritten(boolean last) {
+        Long since = null;
+        long now = System.nanoTime();
+        synchronized (this) {
+            progressNanos = now;
+            if (current == null || !current.hasRemaining()) {
+                since = sendingSinceNanos;
+                sendingSinceNanos = null;
+            }
+        }
+        if (since != null) {
+            onUpdateSent.accept(now - since);
+        }
+        if (last) {
+            if (markEnded()) {
+                output.end(null);
+            }
+        } else {
+            writers.execute(this::writeNext);
+        }
+    }
+
+    /** Aborts the stream because the client disconnected or stopped reading. */
+    public void end(Throwable cause) {
+        if (markEnded()) {
+            output.end(cause);
+        }
+    }
+
+    public void drop(String reason) {
+        end(new IOException(reason));
+    }
+
+    public synchronized boolean isEnded() {
+        return ended;
+    }
+
+    private boolean markEnded() {
+        synchronized (this) {
+            if (ended) {
+                return false;
+            }
+            ended = true;
+            pendingUpdate = null;
+            pendingLine = null;
+            initialLine = null;
+            current = null;
+        }
+        onEnd.accept(this);
+        return true;
+    }
+}

@@ -1,0 +1,44 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.api.Command;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Submits commands on a newly started manager that is the cluster's only voter. */
+final class BootstrapCommandSubmitter {
+    /** The time allowed for the manager to elect itself and commit a command. */
+    private static final long TIMEOUT_SECONDS = 15;
+
+    private BootstrapCommandSubmitter() {}
+
+    /** Submits a command, retrying until it commits, because there is no leader at first. */
+    static void submit(ReplicatedFabric fabric, Actor actor, String requestId, Command command) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        while (true) {
+            try {
+                fabric.submit(actor, new RequestId(requestId), command)
+                        .toCompletableFuture()
+                        .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                        .join()
+                        .orThrow();
+                return;
+            } catch (CompletionException e) {
+                boolean retry = e.getCause() instanceof LogException && System.nanoTime() < deadline;
+                if (!retry) {
+                    throw e.getCause() instanceof TimeoutException
+                            ? new LogException(
+                                    LogException.Outcome.UNKNOWN,
+                                    "timed out waiting for this manager to become the leader",
+                                    e)
+                            : e;
+                }
+                Sleeper.sleepMillis(20);
+            }
+        }
+    }
+}

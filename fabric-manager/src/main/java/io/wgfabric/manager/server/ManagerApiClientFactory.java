@@ -1,0 +1,218 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.TlsContexts;
+import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.storage.OperatorFile;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+
+/** Creates API clients for CLI commands, authenticated as an operator or as the local manager. */
+public final class ManagerApiClientFactory {
+    private static final Logger LOGGER = System.getLogger(ManagerApiClientFactory.class.getName());
+
+    /**
+     * An API client and its trust manager.
+     *
+     * @param trust decides which managers the client trusts
+     */
+    public record ClientWithTrust(ControlClient client, ClusterTrustManager trust) {}
+
+    private ManagerApiClientFactory() {}
+
+    /**
+     * Returns an API client that authenticates with an operator's credential file. If a manager proves that the file's
+     * CA has cross-signed a new CA, the file is updated, so a file that is used during a CA rotation remains valid
+     * afterwards.
+     */
+    public static ControlClient forOperator(Path file) throws IOException {
+        return forOperatorWithTrust(file).client();
+    }
+
+    /** Returns an API client that authenticates with an operator's credential file, and its trust manager. */
+    public static ClientWithTrust forOperatorWithTrust(Path file) throws IOException {
+        OperatorFile operator = OperatorFile.read(file).refreshIfDue(file);
+        return forOperator(
+                operator,
+                List.of(),
+                managerTrust(trustBundleOf(operator), operator.cluster())
+                        .withNewCaListener(newCa -> saveCa(operator, newCa, file)));
+    }
+
+    /**
+     * Saves the current manager addresses in an operator's credential file. The original managers may all be replaced.
+     */
+    public static void updateManagerAddresses(Path file, List<String> managers) {
+        try {
+            OperatorFile operator = OperatorFile.read(file);
+            if (!managers.isEmpty() && !Set.copyOf(managers).equals(Set.copyOf(operator.managers()))) {
+                operator.withManagers(managers).write(file);
+            }
+        } catch (IOException e) {
+            LOGGER.log(Level.DEBUG, "Failed to update the manager addresses in {0}: {1}", file, e.getMessage());
+        }
+    }
+
+    private static Supplier<TrustBundle> trustBundleOf(OperatorFile operator) {
+        TrustBundle trustBundle = TrustBundle.of(Certificates.decode(operator.authority()));
+        return () -> trustBundle;
+    }
+
+    /**
+     * Saves a new CA certificate in an operator's credential file. A write failure is logged and does not fail the
+     * command.
+     */
+    private static void saveCa(OperatorFile operator, X509Certificate newCa, Path file) {
+        try {
+            operator.withCa(Certificates.encode(newCa)).write(file);
+        } catch (IOException e) {
+            LOGGER.log(
+                    Level.WARNING,
+                    "The cluster has a new CA, but {0} cannot be updated; obtain"
+                            + " a new operator file before the old CA is retired ({1})",
+                    file,
+                    e.getMessage());
+        }
+    }
+
+    /**
+     * Returns a client that uses the credential in a manager's data directory. That is the operator file if the cluster
+     * was bootstrapped there, and otherwise the manager's own certificate.
+     *
+     * @throws IOException if the directory has no readable credential
+     */
+    public static ControlClient forDataDirectory(Path dataDirectory) throws IOException {
+        ControlClient client = forDataDirectoryWithTrust(dataDirectory).client();
+        // The local manager is reachable at its local address even if its advertised address is out of date.
+        List<String> managers = new ArrayList<>(client.managers());
+        DataDirectory.localAddress(dataDirectory).ifPresent(localAddress -> managers.add(1, localAddress.toString()));
+        client.setManagers(managers);
+        return client;
+    }
+
+    /** Provides clients like {@link #forDataDirectory}, but reuses their connections across commands. Thread-safe. */
+    public static final class CachingClientProvider {
+        private final Path dataDirectory;
+        private List<Object> cacheKey = List.of();
+        private @Nullable ControlClient client;
+
+        public CachingClientProvider(Path dataDirectory) {
+            this.dataDirectory = dataDirectory;
+        }
+
+        /** Returns a client for one command, reconnecting if the credential or the manager addresses have changed. */
+        public synchronized ControlClient client() throws IOException {
+            Path file = DataDirectory.operatorFile(dataDirectory);
+            List<Object> currentKey = List.of(
+                    DataDirectory.apiAddresses(dataDirectory),
+                    Files.exists(file)
+                            ? OperatorFile.read(file)
+                            : identityStore(dataDirectory).certificate());
+            if (client == null || !currentKey.equals(cacheKey)) {
+                client = forDataDirectoryWithTrust(dataDirectory).client();
+                // Prefer the local address, because connections to it survive a change of the host's address.
+                List<String> managers = new ArrayList<>(client.managers());
+                DataDirectory.localAddress(dataDirectory)
+                        .ifPresent(localAddress -> managers.add(0, localAddress.toString()));
+                client = client.forManagers(managers);
+                cacheKey = currentKey;
+            }
+            return client.forManagers(client.managers());
+        }
+    }
+
+    /** Returns a client that uses the credential in a manager's data directory, together with its trust manager. */
+    public static ClientWithTrust forDataDirectoryWithTrust(Path dataDirectory) throws IOException {
+        Path file = DataDirectory.operatorFile(dataDirectory);
+        try {
+            List<String> managers = DataDirectory.apiAddresses(dataDirectory);
+            IdentityStore node = identityStore(dataDirectory);
+            if (Files.exists(file)) {
+                OperatorFile operator = OperatorFile.read(file);
+                // Prefer the manager's trust bundle, which follows CA rotations even if the operator file is unused.
+                Supplier<TrustBundle> trustBundle = node.hasJoined() ? node::trustedCas : trustBundleOf(operator);
+                return forOperator(operator, managers, managerTrust(trustBundle, operator.cluster()));
+            }
+            if (node.hasJoined() && !managers.isEmpty()) {
+                IdentityStore.Identity identity = node.identity();
+                ClusterTrustManager trust = managerTrust(node::trustedCas, identity.cluster());
+                return new ClientWithTrust(
+                        new ControlClient(ManagerCredentials.of(node).sslContext(trust), managers, null), trust);
+            }
+        } catch (AccessDeniedException e) {
+            throw new IOException(
+                    "cannot read " + dataDirectory + ": permission denied; run as its owner or use --context", e);
+        } catch (JacksonException e) {
+            throw new IOException(
+                    "data directory " + dataDirectory + " is corrupt; restore it from a backup or use --context", e);
+        }
+        boolean readable = !Files.exists(dataDirectory) || Files.isExecutable(dataDirectory);
+        throw new IOException(
+                readable
+                        ? "no credential found in " + dataDirectory
+                                + "; specify an operator file with --context or FABRIC_CONTEXT"
+                        : "cannot read " + dataDirectory + ": permission denied; run as its owner or use --context");
+    }
+
+    private static ClientWithTrust forOperator(
+            OperatorFile operator, List<String> extraManagers, ClusterTrustManager trust) {
+        Set<String> managers = new LinkedHashSet<>(operator.managers());
+        managers.addAll(extraManagers);
+        return new ClientWithTrust(
+                new ControlClient(TlsContexts.context(trust), List.copyOf(managers), operator.credential()), trust);
+    }
+
+    /** Returns an unauthenticated API client that trusts the cluster named in an operator's credential file. */
+    public static ControlClient anonymous(OperatorFile file) {
+        return new ControlClient(
+                TlsContexts.context(managerTrust(trustBundleOf(file), file.cluster())), file.managers(), null);
+    }
+
+    /** Returns an API client for operator credentials that have not been saved to a file yet. */
+    public static ControlClient forOperator(OperatorFile file) {
+        return forOperator(file, List.of(), managerTrust(trustBundleOf(file), file.cluster()))
+                .client();
+    }
+
+    private static IdentityStore identityStore(Path dataDirectory) {
+        return new IdentityStore(DataDirectory.nodeDirectory(dataDirectory));
+    }
+
+    /** Returns the paths of a manager's files that contain secrets. Some of them may not exist. */
+    public static List<Path> secretFiles(Path dataDirectory, ServerSettings settings) {
+        List<Path> files = new ArrayList<>(identityStore(dataDirectory).directory().secretFiles());
+        files.add(DataDirectory.operatorFile(dataDirectory));
+        files.add(DataDirectory.sealingKey(dataDirectory, settings));
+        return List.copyOf(files);
+    }
+
+    /** Returns the last known replication addresses ({@code HOST:PORT}) of the other managers. */
+    public static List<String> otherReplicationAddresses(Path dataDirectory) throws IOException {
+        return DataDirectory.managers(dataDirectory).replication();
+    }
+
+    private static ClusterTrustManager managerTrust(Supplier<TrustBundle> trustBundle, ClusterId cluster) {
+        return new ClusterTrustManager(
+                trustBundle, cluster, identity -> identity.role() == Role.MGMT, InstantSource.system());
+    }
+}

@@ -1,0 +1,387 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.agent.system.LogBackoff;
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.crypto.TrustBundle;
+import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.manager.LeaderController;
+import io.wgfabric.core.manager.RejectionAggregator;
+import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.InternalCommand.UpdateNode;
+import io.wgfabric.core.wire.BuildVersion;
+import io.wgfabric.core.wire.Heartbeat;
+import io.wgfabric.manager.rest.RestApiContext;
+import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Runs a manager's periodic background tasks from start until close. */
+final class ManagerBackgroundTasks implements AutoCloseable {
+    /**
+     * The interval at which the control loop runs while the cluster is idle. Each run ticks the leader controller and
+     * reports heartbeats to the other managers. Otherwise {@link LeaderController#TICK_INTERVAL} applies.
+     */
+    private static final Duration IDLE_TICK_INTERVAL = Duration.ofSeconds(1);
+
+    /**
+     * How long the control loop runs at its fast rate after a state change. The change may need follow-up, such as
+     * promoting a manager.
+     */
+    private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(5);
+
+    private static final Duration FLUSH_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
+
+    /** The interval between DNS lookups of this manager's own host name. The JVM caches results for 30 s. */
+    private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(10);
+
+    /** How long a removed manager waits to lose its Raft vote before it assumes a partition and stops. */
+    private static final Duration DEMOTION_TIMEOUT = Duration.ofSeconds(60);
+
+    /** The time without a leader after which this manager checks whether it was removed. Longer than an election. */
+    private static final Duration LEADERLESS_THRESHOLD = Duration.ofSeconds(5);
+
+    /** The pool size: one thread runs the control loop, one may block on DNS, and one may block on disk I/O. */
+    private static final int THREADS = 4;
+
+    private static final Logger LOGGER = System.getLogger(ManagerBackgroundTasks.class.getName());
+
+    private final RestApiContext context;
+    private final ServerSettings settings;
+    private final ManagerAddressBook addressBook;
+    private final SealingKeyUpdater sealingKeyUpdater;
+    private final ManagerCertificateRenewer certificateRenewer;
+    private final DataDirectory directory;
+    private final ManagerRemovalDetector.DetectorFactory detectorFactory;
+    private final Runnable onRemoval;
+    private final Runnable onHalt;
+    private final ScheduledExecutorService executor;
+    private final Semaphore changes = new Semaphore(0);
+    private DataDirectory.ManagerAddresses savedAddresses;
+
+    /** This manager's current addresses. The next field holds those last submitted to the cluster. */
+    private volatile AdvertisedAddresses advertised;
+
+    private volatile @Nullable AdvertisedAddresses published;
+
+    /** The last persisted trust bundle. Accessed only by {@link #saveActiveCa}. */
+    private @Nullable TrustBundle savedTrustBundle;
+
+    /**
+     * Whether this manager is stopping. This field and the following ones are accessed only by
+     * {@link #checkMembership}.
+     */
+    private boolean stopping;
+
+    private @Nullable Long removedAtNanos;
+    private @Nullable Long leaderlessSinceNanos;
+    private LogBackoff logBackoff = new LogBackoff(0);
+    private @Nullable ManagerRemovalDetector removalDetector;
+
+    /**
+     * Creates the tasks without starting them.
+     *
+     * @param onRemoval called when this manager has been removed and is no longer a voter
+     * @param onHalt called when this manager's replica has halted
+     */
+    ManagerBackgroundTasks(
+            RestApiContext context,
+            ServerSettings settings,
+            AdvertisedAddresses advertised,
+            ManagerAddressBook addressBook,
+            SealingKeyUpdater sealingKeyUpdater,
+            ManagerCertificateRenewer certificateRenewer,
+            DataDirectory directory,
+            ManagerRemovalDetector.DetectorFactory detectorFactory,
+            Runnable onRemoval,
+            Runnable onHalt)
+            throws IOException {
+        this.context = context;
+        this.settings = settings;
+        this.advertised = advertised;
+        this.addressBook = addressBook;
+        this.sealingKeyUpdater = sealingKeyUpdater;
+        this.certificateRenewer = certificateRenewer;
+        this.directory = directory;
+        this.detectorFactory = detectorFactory;
+        this.onRemoval = onRemoval;
+        this.onHalt = onHalt;
+        savedAddresses = directory.managers();
+        executor = Executors.newScheduledThreadPool(THREADS, task -> {
+            Thread thread = new Thread(task, "fabric-tasks");
+            thread.setDaemon(true);
+            return thread;
+        });
+    }
+
+    void start() {
+        ReplicatedFabric fabric = context.fabric();
+        NodePresenceTracker presence = context.presence();
+        RejectionAggregator refusals = context.refusals();
+        executor.execute(this::runControlLoop);
+        schedule(
+                FLUSH_INTERVAL,
+                () -> presence.retain(id -> fabric.view().node(id).isPresent()),
+                () -> context.drift().retain(id -> fabric.view().node(id).isPresent()),
+                () -> context.netmaps().retain(fabric.view()),
+                () -> refusals.flush(fabric, context.self().text()));
+        schedule(CHECK_INTERVAL, this::checkMembership);
+        schedule(
+                CHECK_INTERVAL,
+                this::checkDrift,
+                () -> sealingKeyUpdater.refresh(fabric.view()),
+                () -> certificateRenewer.renewIfNeeded(fabric.view(), context.keyring()),
+                this::saveActiveCa);
+        schedule(RESOLVE_INTERVAL, this::resolveAdvertisedHost);
+        if (!settings.tunnel()) {
+            schedule(NodePresenceTracker.HEARTBEAT_INTERVAL, this::recordOwnHeartbeat);
+        }
+    }
+
+    private void schedule(Duration period, Runnable... tasks) {
+        var unused = executor.scheduleWithFixedDelay(() -> runAll(tasks), 0, period.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private static void runAll(Runnable... tasks) {
+        for (Runnable task : tasks) {
+            try {
+                task.run();
+            } catch (RuntimeException e) {
+                LOGGER.log(Level.WARNING, "Background task failed and will be retried", e);
+            }
+        }
+    }
+
+    /**
+     * Ticks the leader controller and forwards heartbeats, frequently while work may be pending and slowly when idle.
+     */
+    private void runControlLoop() {
+        ReplicatedFabric fabric = context.fabric();
+        LeaderController controller = new LeaderController(fabric, fabric.log(), context.presence(), fabric::time);
+        Fabric.Subscription subscription = fabric.watch(view -> changes.release());
+        long lastChangeNanos = System.nanoTime();
+        try (subscription) {
+            while (!executor.isShutdown()) {
+                runAll(controller::tick, () -> context.presence().gossip(fabric.log()));
+                if (changes.drainPermits() > 0) {
+                    lastChangeNanos = System.nanoTime();
+                }
+                if (System.nanoTime() - lastChangeNanos < ACTIVE_PERIOD.toNanos()
+                        || LeaderController.needsFastHeartbeats(fabric.view())) {
+                    Thread.sleep(LeaderController.TICK_INTERVAL.toMillis());
+                } else if (changes.tryAcquire(IDLE_TICK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+                    lastChangeNanos = System.nanoTime();
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Records a heartbeat for a manager that runs no agent. It has no tunnels, so it always reports as converged. */
+    private void recordOwnHeartbeat() {
+        StateVersion latest = context.fabric().view().stateVersion();
+        context.presence()
+                .recordHeartbeat(
+                        context.self(),
+                        new Heartbeat(
+                                latest.epoch(),
+                                latest.revision(),
+                                latest.revision(),
+                                BuildVersion.text(),
+                                Heartbeat.NO_TUNNEL,
+                                0,
+                                null,
+                                certificateRenewer.caGeneration()));
+    }
+
+    /** Checks that each online node has the expected netmap, using the heartbeats shared between managers. */
+    private void checkDrift() {
+        for (Node node : context.fabric().view().nodes()) {
+            if (node.isActive()) {
+                context.presence()
+                        .last(node.id())
+                        .filter(report -> context.presence().status(node.id()) == NodePresenceTracker.Status.ONLINE)
+                        .ifPresent(report -> context.checkDrift(node.id(), report.heartbeat(), false));
+            }
+        }
+    }
+
+    private void checkMembership() {
+        if (stopping) {
+            return;
+        }
+        Throwable cause = context.fabric().haltCause();
+        if (cause != null) {
+            stopping = true;
+            LOGGER.log(Level.ERROR, "Stopping the manager because its replica halted: " + cause.getMessage());
+            onHalt.run();
+            return;
+        }
+        FabricView view = context.fabric().view();
+        Optional<Node> node = view.node(context.self());
+        if (node.isEmpty()) {
+            stopOnceDemoted();
+        } else {
+            saveManagerAddresses(view);
+            publishAddresses(node.get());
+        }
+        if (!stopping) {
+            stopIfRemovalMissed();
+        }
+    }
+
+    /**
+     * Stops this manager if it was removed or demoted without learning of it from the Raft log. It cannot learn of that
+     * from the log, because the other managers no longer replicate to it.
+     */
+    private void stopIfRemovalMissed() {
+        long now = System.nanoTime();
+        LogStatus log = context.fabric().log().status();
+        if (log.leader() != null) {
+            leaderlessSinceNanos = null;
+            removalDetector = null;
+            return;
+        }
+        Long since = leaderlessSinceNanos;
+        if (since == null) {
+            leaderlessSinceNanos = now;
+            logBackoff = new LogBackoff(now);
+            return;
+        }
+        if (now - since < LEADERLESS_THRESHOLD.toNanos()) {
+            return;
+        }
+        if (logBackoff.isDue(now)) {
+            LOGGER.log(Level.WARNING, addressBook.describeMissing(log));
+        }
+        ManagerRemovalDetector detector = removalDetector;
+        if (detector == null) {
+            try {
+                detector = detectorFactory.create();
+            } catch (IOException e) {
+                LOGGER.log(Level.WARNING, e.getMessage());
+                return;
+            }
+            removalDetector = detector;
+        }
+        try {
+            detector.check();
+        } catch (IOException e) {
+            stopping = true;
+            LOGGER.log(Level.ERROR, "Stopping the manager: " + e.getMessage());
+            onRemoval.run();
+        }
+    }
+
+    /**
+     * Stops this removed manager once it is no longer a voter. Until then the others may need its vote, even to commit
+     * its demotion.
+     */
+    private void stopOnceDemoted() {
+        long now = System.nanoTime();
+        Long since = removedAtNanos;
+        if (since == null) {
+            since = now;
+            removedAtNanos = since;
+            LOGGER.log(
+                    Level.ERROR,
+                    "This manager was removed from the cluster and will stop once it is no longer a voter");
+        }
+        LogStatus log = context.fabric().log().status();
+        if (!log.voters().contains(log.self()) || now - since >= DEMOTION_TIMEOUT.toNanos()) {
+            stopping = true;
+            onRemoval.run();
+        }
+    }
+
+    /** Persists the other managers' addresses, which are needed after a restart before the log is available. */
+    private void saveManagerAddresses(FabricView view) {
+        addressBook.update(view, context.fabric().log().status());
+        DataDirectory.ManagerAddresses latest = addressBook.knownAddresses();
+        if (!latest.equals(savedAddresses)) {
+            try {
+                directory.saveManagers(latest);
+                savedAddresses = latest;
+            } catch (IOException e) {
+                LOGGER.log(Level.WARNING, e.getMessage());
+            }
+        }
+    }
+
+    private void saveActiveCa() {
+        TrustBundle latest = context.keyring().trustBundle();
+        if (latest.equals(savedTrustBundle)) {
+            return;
+        }
+        try {
+            directory.updateOperatorCa(latest.activeCa());
+            savedTrustBundle = latest;
+        } catch (IOException e) {
+            LOGGER.log(Level.WARNING, e.getMessage());
+        }
+    }
+
+    private void resolveAdvertisedHost() {
+        try {
+            advertised = advertised.resolveAgain(settings.advertise());
+        } catch (IOException e) {
+            // Keep the previous addresses.
+            LOGGER.log(Level.DEBUG, e.getMessage());
+        }
+    }
+
+    /** Submits this manager's addresses to the cluster if the replicated state differs, retrying until accepted. */
+    private void publishAddresses(Node node) {
+        AdvertisedAddresses current = advertised;
+        boolean upToDate = node.endpoints().equals(current.endpoints())
+                && current.services().equals(node.services());
+        if (current.equals(published)
+                || upToDate
+                || context.fabric().log().status().leader() == null) {
+            return;
+        }
+        published = current;
+        context.fabric()
+                .submit(
+                        new Actor(Actor.Kind.MANAGER, context.self().text(), ""),
+                        new RequestId("reach:" + UUID.randomUUID()),
+                        new UpdateNode(context.self(), current.endpoints(), current.services()))
+                .whenComplete((outcome, failure) -> {
+                    if (failure != null) {
+                        published = null;
+                    }
+                });
+    }
+
+    @Override
+    public void close() {
+        executor.shutdown();
+        changes.release();
+        try {
+            // Wait before interrupting, so that a task that is writing a file can finish.
+            if (!executor.awaitTermination(1, TimeUnit.SECONDS)) {
+                executor.shutdownNow();
+            }
+        } catch (InterruptedException e) {
+            executor.shutdownNow();
+            Thread.currentThread().interrupt();
+        }
+    }
+}

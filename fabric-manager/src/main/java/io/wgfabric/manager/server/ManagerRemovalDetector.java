@@ -1,0 +1,130 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.manager.storage.DataDirectory;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects whether this manager was removed from the cluster, by polling the others while it has no quorum. A manager
+ * that was excluded by a recovery, or that missed the end of its own removal, would otherwise wait forever.
+ * Non-blocking and not thread-safe.
+ */
+final class ManagerRemovalDetector {
+    /** Creates a detector from the manager's current state. */
+    interface DetectorFactory {
+        ManagerRemovalDetector create() throws IOException;
+    }
+
+    private static final Logger LOGGER = System.getLogger(ManagerRemovalDetector.class.getName());
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(3);
+
+    private final List<ControlClient> managers;
+    private final Supplier<StateVersion> localVersion;
+    private long lastPollNanos = System.nanoTime();
+    private CompletableFuture<@Nullable StateVersion> pendingPoll = CompletableFuture.completedFuture(null);
+
+    /**
+     * Creates a detector.
+     *
+     * @param apiAddresses the API addresses to poll, as {@code HOST:PORT}
+     * @param tls presents this manager's certificate and trusts the managers of its cluster
+     * @param localVersion the latest state version known locally; responses based on an older version are ignored
+     */
+    ManagerRemovalDetector(List<String> apiAddresses, SSLContext tls, Supplier<StateVersion> localVersion) {
+        managers = apiAddresses.stream()
+                .map(api -> new ControlClient(tls, List.of(api), null))
+                .toList();
+        this.localVersion = localVersion;
+    }
+
+    /** Creates a detector that ignores responses older than this manager's stored netmap or Raft replica. */
+    static ManagerRemovalDetector of(DataDirectory directory, ManagerCredentials credentials, ReplicatedFabric fabric)
+            throws IOException {
+        IdentityStore.Identity identity = directory.identityStore().identity();
+        ClusterTrustManager trust = new ClusterTrustManager(
+                credentials::trustBundle,
+                identity.cluster(),
+                remote -> remote.role() == Role.MGMT && !remote.node().equals(identity.node()),
+                fabric.clock());
+        StateVersion storedVersion;
+        try {
+            storedVersion = InProcessAgentLauncher.loadNetmap(directory, fabric.clock()).stateVersion();
+        } catch (CryptoException e) {
+            LOGGER.log(Level.WARNING, "Cannot verify the stored netmap: {0}", e.getMessage());
+            storedVersion = StateVersion.NONE;
+        }
+        StateVersion minVersion = storedVersion;
+        return new ManagerRemovalDetector(directory.managers().api(), credentials.sslContext(trust), () -> {
+            StateVersion replicaVersion = fabric.view().stateVersion();
+            return replicaVersion.isBefore(minVersion) ? minVersion : replicaVersion;
+        });
+    }
+
+    /**
+     * Checks the result of the last poll, and starts the next one if it is due.
+     *
+     * @throws IOException if another manager has reported that this one is no longer a member
+     */
+    void check() throws IOException {
+        if (!pendingPoll.isDone()) {
+            return;
+        }
+        StateVersion removedAt = pendingPoll.getNow(null);
+        if (removedAt != null) {
+            StateVersion ownVersion = localVersion.get();
+            throw new IOException(
+                    removedAt.epoch() > ownVersion.epoch()
+                            ? "the cluster was recovered to epoch " + removedAt.epoch()
+                                    + " without this manager, which is still in epoch " + ownVersion.epoch()
+                                    + "; delete its data directory and rejoin with a new token"
+                            : "this manager is no longer a cluster member; delete"
+                                    + " its data directory and rejoin with a new token");
+        }
+        if (System.nanoTime() - lastPollNanos >= POLL_INTERVAL.toNanos()) {
+            lastPollNanos = System.nanoTime();
+            pendingPoll = CompletableFuture.supplyAsync(this::poll);
+        }
+    }
+
+    /**
+     * Returns the state version at which another manager reports this one as removed, or null if none does. Versions
+     * older than the local one are ignored. So are managers without a leader, which may still need this one's vote.
+     */
+    private @Nullable StateVersion poll() {
+        for (ControlClient manager : managers) {
+            try {
+                manager.call("GET", "/v1/status", null, String.class);
+            } catch (ControlException e) {
+                if (e.is(ProblemType.NODE_REMOVED) && !e.asOf().isBefore(localVersion.get()) && isReady(manager)) {
+                    return e.asOf();
+                }
+            }
+        }
+        return null;
+    }
+
+    private static boolean isReady(ControlClient manager) {
+        try {
+            manager.call("GET", "/readyz", null, String.class);
+            return true;
+        } catch (ControlException e) {
+            return false;
+        }
+    }
+}

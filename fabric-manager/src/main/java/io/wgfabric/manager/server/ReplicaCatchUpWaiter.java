@@ -1,0 +1,139 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.agent.system.LogBackoff;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.state.FeatureLevels;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Waits at startup until a manager's replica has caught up with the cluster. */
+final class ReplicaCatchUpWaiter {
+    private static final long POLL_MILLIS = 20;
+    private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(3);
+
+    /**
+     * The maximum wait at startup for the managers to agree on the time. A manager that never reports its clock
+     * therefore cannot block startup.
+     */
+    private static final Duration CLUSTER_TIME_TIMEOUT = Duration.ofSeconds(5);
+
+    private ReplicaCatchUpWaiter() {}
+
+    /**
+     * Waits until a quorum confirms that the local state is current, and checks that this manager is a member. A stale
+     * state would treat recently joined nodes, possibly including this manager, as removed. It then waits briefly for
+     * cluster time: until clocks are compared, commands do not advance the time, and a recently expired token would be
+     * accepted.
+     *
+     * @param addressBook the managers to wait for
+     * @param removalDetector polled while waiting
+     * @param renewal run every few seconds while waiting, because a certificate issued with a wrong clock locks this
+     *     manager out until the clock is corrected and the certificate is reissued
+     * @throws IOException if the replica halts or this manager is no longer a member
+     */
+    static void await(
+            ReplicatedFabric fabric,
+            NodeId self,
+            ManagerAddressBook addressBook,
+            ManagerRemovalDetector removalDetector,
+            Runnable renewal,
+            Consumer<String> progress)
+            throws IOException {
+        awaitCondition(
+                fabric,
+                new QuorumReadCondition(fabric),
+                removalDetector,
+                renewal,
+                () -> addressBook.describeMissing(fabric.log().status()),
+                progress);
+        if (!isMember(fabric, self)) {
+            throw new IOException(
+                    "this manager is no longer a cluster member; delete its data directory and rejoin with a new token");
+        }
+        long startNanos = System.nanoTime();
+        while (!isClusterTimeReady(fabric) && System.nanoTime() - startNanos < CLUSTER_TIME_TIMEOUT.toNanos()) {
+            Sleeper.sleepMillis(POLL_MILLIS);
+        }
+    }
+
+    /** Returns whether the time agreed by the managers is known, or the cluster is too old to support it. */
+    private static boolean isClusterTimeReady(ReplicatedFabric fabric) {
+        return fabric.view().cluster().orElseThrow().level() < FeatureLevels.CLUSTER_TIME
+                || fabric.clock().clusterTime().isPresent();
+    }
+
+    /** Waits until this manager is a voter. */
+    static void awaitVoter(ReplicatedFabric fabric, NodeId self, Consumer<String> progress) throws IOException {
+        awaitCondition(
+                fabric,
+                () -> fabric.log().status().voters().contains(self.text()),
+                null,
+                () -> {},
+                () -> "waiting for promotion to voter; the replica has caught up",
+                progress);
+    }
+
+    private static boolean isMember(ReplicatedFabric fabric, NodeId self) {
+        FabricView view = fabric.view();
+        return view.cluster().isPresent() && view.node(self).isPresent();
+    }
+
+    /** A condition that retries a quorum read until it succeeds. */
+    private static final class QuorumReadCondition implements BooleanSupplier {
+        private final ReplicatedFabric fabric;
+        private CompletableFuture<FabricView> pendingRead;
+
+        QuorumReadCondition(ReplicatedFabric fabric) {
+            this.fabric = fabric;
+            pendingRead = fabric.freshView().toCompletableFuture();
+        }
+
+        @Override
+        public boolean getAsBoolean() {
+            if (pendingRead.isCompletedExceptionally()) {
+                pendingRead = fabric.freshView().toCompletableFuture();
+            }
+            return pendingRead.isDone()
+                    && !pendingRead.isCompletedExceptionally()
+                    && fabric.view().cluster().isPresent();
+        }
+    }
+
+    private static void awaitCondition(
+            ReplicatedFabric fabric,
+            BooleanSupplier condition,
+            @Nullable ManagerRemovalDetector removalDetector,
+            Runnable renewal,
+            Supplier<String> message,
+            Consumer<String> progress)
+            throws IOException {
+        LogBackoff logBackoff = new LogBackoff(System.nanoTime());
+        long lastRenewalNanos = System.nanoTime();
+        while (!condition.getAsBoolean()) {
+            Throwable cause = fabric.haltCause();
+            if (cause != null || fabric.log().status().role() == LogStatus.Role.HALTED) {
+                throw new IOException(
+                        "replica halted: " + (cause == null ? "the log is closed" : cause.getMessage()), cause);
+            }
+            if (removalDetector != null) {
+                removalDetector.check();
+            }
+            if (System.nanoTime() - lastRenewalNanos >= RENEWAL_INTERVAL.toNanos()) {
+                renewal.run();
+                lastRenewalNanos = System.nanoTime();
+            }
+            if (logBackoff.isDue(System.nanoTime())) {
+                progress.accept(message.get());
+            }
+            Sleeper.sleepMillis(POLL_MILLIS);
+        }
+    }
+}

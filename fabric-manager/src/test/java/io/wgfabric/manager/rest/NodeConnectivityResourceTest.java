@@ -1,0 +1,133 @@
+package io.wgfabric.manager.rest;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.core.wire.Heartbeat;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/** Tests the node connectivity reports that managers build from heartbeats. */
+class NodeConnectivityResourceTest {
+    @SuppressWarnings("NullAway.Init")
+    private TestManager manager;
+
+    @SuppressWarnings("NullAway.Init")
+    private TestManager.JoinedNode left;
+
+    @SuppressWarnings("NullAway.Init")
+    private TestManager.JoinedNode right;
+
+    @BeforeEach
+    void start() throws Exception {
+        manager = TestManager.start();
+        left = manager.join("left");
+        right = manager.join("right");
+        sendHeartbeat(right, List.of());
+    }
+
+    @AfterEach
+    void stop() {
+        manager.close();
+    }
+
+    private void sendHeartbeat(TestManager.JoinedNode node, List<TunnelReport> pairs) throws Exception {
+        Heartbeat heartbeat =
+                new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, pairs);
+        assertEquals(
+                200,
+                manager.clientFor(node).send("POST", "/v1/heartbeat", heartbeat).status());
+    }
+
+    private JsonNode get(String path) throws Exception {
+        TestResponse response = manager.operatorClient().send("GET", path);
+        assertEquals(200, response.status(), response.body());
+        return response.json();
+    }
+
+    private List<String> reportedPairs(NodeId node) throws Exception {
+        List<String> pairs = new ArrayList<>();
+        for (JsonNode item : get("/v1/mesh/pairs").path("items")) {
+            if (item.path("node").asString().equals(node.text())) {
+                item.path("pairs").forEach(pair -> pairs.add(pair.asString()));
+            }
+        }
+        return pairs;
+    }
+
+    @Test
+    void reportsHandshakeAgeOrRelayForEachPair() throws Exception {
+        TestManager.JoinedNode third = manager.join("third");
+        sendHeartbeat(third, List.of());
+        manager.clock.freeze();
+        sendHeartbeat(left, List.of(TunnelReport.direct(right.id(), 12L), TunnelReport.relayed(third.id(), right.id())));
+        manager.clock.advance(Duration.ofSeconds(3));
+
+        JsonNode items = get("/v1/nodes/left/pairs").path("items");
+
+        assertEquals(2, items.size());
+        for (JsonNode pair : items) {
+            boolean direct = pair.path("name").asString().equals("right");
+            assertEquals((direct ? right : third).id().text(), pair.path("node").asString());
+            assertEquals(direct ? "direct" : "relayed", pair.path("path").asString());
+            assertEquals(direct ? 15 : 0, pair.path("handshakeSeconds").asInt(0));
+            assertEquals(direct ? "" : "right", pair.path("via").asString(""));
+        }
+        assertEquals(2, reportedPairs(left.id()).size());
+        assertEquals(true, reportedPairs(left.id()).contains(right.id() + " 15"));
+        assertEquals(List.of(), reportedPairs(right.id()), "the other node has reported no pairs");
+    }
+
+    @Test
+    void omitsPairsWithInactiveNodes() throws Exception {
+        sendHeartbeat(left, List.of(TunnelReport.direct(right.id(), 1L)));
+        assertEquals(1, get("/v1/nodes/left/pairs").path("items").size());
+
+        TestResponse quarantined =
+                manager.operatorClient().send("POST", "/v1/nodes/right/quarantine", Map.of("reason", "test"));
+
+        assertEquals(200, quarantined.status());
+        assertEquals(0, get("/v1/nodes/left/pairs").path("items").size());
+        assertEquals(List.of(), reportedPairs(left.id()));
+    }
+
+    @Test
+    void limitsPageSize() throws Exception {
+        JsonNode first = get("/v1/mesh/pairs?limit=1");
+        assertEquals(1, first.path("items").size());
+        JsonNode second =
+                get("/v1/mesh/pairs?limit=1&after=" + first.path("next").asString());
+        assertFalse(first.path("items").equals(second.path("items")));
+        assertEquals(
+                "invalid",
+                manager.operatorClient()
+                        .send("GET", "/v1/mesh/pairs?limit=" + (NodeConnectivityResource.MAX_NODES + 1))
+                        .slug());
+        assertEquals(
+                404,
+                manager.operatorClient().send("GET", "/v1/nodes/nobody/pairs").status());
+    }
+
+    @Test
+    void rejectsHeartbeatWithMalformedPairs() throws Exception {
+        for (String pairs :
+                List.of("[\"" + "x".repeat(40) + "\"]", "[1]", "[null]", "[" + ",".repeat(40) + "]", "{}", "\"x\"")) {
+            TestResponse rejected = manager.clientFor(left)
+                    .send(
+                            "POST",
+                            "/v1/heartbeat",
+                            "{\"epoch\":1,\"applied\":0,\"settled\":0,\"version\":\"1\",\"backend\":\"test\",\"peers\":0,\"pairs\":"
+                                    + pairs + "}");
+            assertEquals("invalid", rejected.slug(), pairs);
+        }
+    }
+}

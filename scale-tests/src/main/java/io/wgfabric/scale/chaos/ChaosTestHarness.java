@@ -1,0 +1,219 @@
+package io.wgfabric.scale.chaos;
+
+import io.wgfabric.api.common.Role;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.server.ReplicatedLogFactory;
+import io.wgfabric.simulation.cluster.FabricCluster;
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.cluster.JvmCommands;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ClockSkewInjector;
+import io.wgfabric.simulation.machine.DebianPackages;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.TestFiles;
+import io.wgfabric.simulation.netns.LinkFaultInjector;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * The harness shared by all chaos scenarios: a cluster with a client workload, checkers, progress output and a final
+ * summary.
+ */
+final class ChaosTestHarness implements AutoCloseable {
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
+    private static final int PROGRESS_INTERVAL_SECONDS = 5;
+
+    /** The maximum duration of a run that counts as short and therefore takes Raft snapshots more often. */
+    private static final Duration SHORT_RUN = Duration.ofMinutes(5);
+
+    private static final int SHORT_RUN_SNAPSHOT_ENTRIES = 300;
+
+    /**
+     * The number of log entries between snapshots in a long run. After an hour the state holds tens of thousands of
+     * responses, and snapshotting it every few seconds would saturate the managers.
+     */
+    private static final int LONG_RUN_SNAPSHOT_ENTRIES = 5_000;
+
+    private final String name;
+    private final long seed;
+    private final Path summaryDirectory;
+    private final long startNanos = System.nanoTime();
+    final ChaosCluster cluster;
+    final HistoryRecorder recorder = new HistoryRecorder();
+    final WriteOutageTracker outages;
+    final ChaosWorkload workload;
+    final AuditLogChecker auditChecker;
+    final FinalStateChecker finalChecker;
+    private final Map<String, Object> metrics = new LinkedHashMap<>();
+    private final ScheduledExecutorService progressScheduler = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "chaos-progress");
+        thread.setDaemon(true);
+        return thread;
+    });
+    private volatile Supplier<String> activeFaults = () -> "";
+    private String leader = "?";
+
+    /**
+     * Creates the hosts without starting any manager.
+     *
+     * @param machines the number of hosts available for managers
+     * @param plannedDuration the planned duration of the workload
+     * @param summaryDirectory the directory to which the summary is written
+     */
+    ChaosTestHarness(
+            String name, int machines, long seed, Duration plannedDuration, Duration thinkTime, Path summaryDirectory) {
+        this.name = name;
+        this.seed = seed;
+        this.summaryDirectory = summaryDirectory;
+        System.out.println("==> " + name + ": seed " + seed);
+        DebianPackages.ensureInstalled(Map.of("nft", "nftables", "mkfs.ext4", "e2fsprogs"), System.out::println);
+        String snapshotOption = "-D" + ReplicatedLogFactory.SNAPSHOT_ENTRIES_PROPERTY + "="
+                + (plannedDuration.compareTo(SHORT_RUN) <= 0 ? SHORT_RUN_SNAPSHOT_ENTRIES : LONG_RUN_SNAPSHOT_ENTRIES);
+        cluster = new ChaosCluster(FabricCluster.of(machines, 0)
+                .withEngine(FabricCluster.Engine.NETNS)
+                .withoutTunnels()
+                .withJvmOptions(ExternalCommands.args(JvmCommands.FAST_STARTUP, snapshotOption))
+                .startEmpty());
+        for (int i = 0; i < machines; i++) {
+            LinkFaultInjector.shrinkSendBuffers(
+                    cluster.fabric.createNode(Role.MGMT).host());
+        }
+        outages = new WriteOutageTracker(() -> activeFaults.get());
+        workload = new ChaosWorkload(cluster, recorder, outages, seed, plannedDuration, thinkTime);
+        auditChecker = new AuditLogChecker(cluster, recorder, seed + 1);
+        finalChecker = new FinalStateChecker(cluster, recorder, workload, auditChecker);
+    }
+
+    /** Starts the managers and clients, and prints progress every five seconds. */
+    void start(int managers, List<FabricNode> hosts, int clientsPerHost, Supplier<String> faultDescription) {
+        activeFaults = faultDescription;
+        cluster.bootstrap(managers);
+        System.out.println(String.format(
+                Locale.ROOT,
+                "%s: %d managers ready after %.1f s; logs in %s",
+                name,
+                managers,
+                elapsedSeconds(),
+                cluster.fabric.logDirectory()));
+        auditChecker.start();
+        workload.start(hosts, clientsPerHost);
+        var unused = progressScheduler.scheduleWithFixedDelay(
+                this::printProgress, PROGRESS_INTERVAL_SECONDS, PROGRESS_INTERVAL_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** Waits until the given total number of operations has been acknowledged. */
+    void awaitAcknowledged(long count) {
+        Await.until(count + " operations to be acknowledged", () -> recorder.ok.sum() >= count);
+    }
+
+    private void printProgress() {
+        try {
+            leader = cluster.leader().map(FabricNode::name).orElse("none");
+        } catch (TestClusterException e) {
+            leader = "?";
+        }
+        String faults = activeFaults.get();
+        System.out.println(String.format(
+                Locale.ROOT,
+                "%6.0f s  ok %d rejected %d indeterminate %d (pending %d)"
+                        + " reads %d stale %d  leader %s of %d  outage %s%s",
+                elapsedSeconds(),
+                recorder.ok.sum(),
+                recorder.rejected.sum(),
+                recorder.initiallyIndeterminate.sum(),
+                workload.pendingCount(),
+                recorder.reads.sum(),
+                recorder.staleReads.sum(),
+                leader,
+                cluster.members().size(),
+                outages.describeLongest(),
+                faults.isEmpty() ? "" : "  active faults: " + faults));
+    }
+
+    double elapsedSeconds() {
+        return (System.nanoTime() - startNanos) / 1e9;
+    }
+
+    void putMetric(String key, Object value) {
+        metrics.put(key, value);
+    }
+
+    /** Stops the workload and runs all checkers. All managers must be running. */
+    void stopAndCheck() throws InterruptedException {
+        outages.finish();
+        workload.stop();
+        workload.resolveAll(RECOVERY_TIMEOUT);
+        auditChecker.stop();
+        finalChecker.checkState();
+        for (FabricNode host : cluster.members()) {
+            if (!auditChecker.fetchFromAny(List.of(host), RECOVERY_TIMEOUT)) {
+                recorder.recordViolation(host + " did not return a quorum-confirmed audit log");
+            }
+        }
+        long managersWithSnapshot = cluster.members().stream()
+                .filter(node -> node.host()
+                        .sh("ls $1/raft", node.host().hostPath(node.host().dataDirectory()))
+                        .contains(".snapshot"))
+                .count();
+        putMetric("managersWithSnapshot", managersWithSnapshot);
+        putMetric("histories", finalChecker.checkHistories());
+        if (auditChecker.gapCount() > 0) {
+            recorder.recordViolation(
+                    "the fetched audit log has " + auditChecker.gapCount() + " gaps; reduce the request rate");
+        }
+    }
+
+    /**
+     * Prints the summary and writes it to a file.
+     *
+     * @throws AssertionError if any violation was found
+     */
+    void report() {
+        progressScheduler.shutdownNow();
+        List<String> violations = recorder.violations();
+        Map<String, Object> summary = new LinkedHashMap<>();
+        summary.put("name", name);
+        summary.put("seed", seed);
+        summary.put("seconds", Math.round(elapsedSeconds()));
+        Map<String, Object> operations = new LinkedHashMap<>();
+        operations.put("ok", recorder.ok.sum());
+        operations.put("refused", recorder.rejected.sum());
+        operations.put("notDone", recorder.failed.sum());
+        operations.put("unknownAtFirst", recorder.initiallyIndeterminate.sum());
+        operations.put("answeredLater", recorder.resolved.sum());
+        operations.put("neverAnswered", recorder.indeterminate.sum());
+        operations.put("askedAgain", recorder.replays.sum());
+        operations.put("confirmedReads", recorder.reads.sum() - recorder.staleReads.sum());
+        operations.put("unconfirmedReads", recorder.staleReads.sum());
+        operations.put("internalErrors", recorder.internalErrors.sum());
+        operations.put("auditEntries", auditChecker.entryCount());
+        summary.put("operations", operations);
+        summary.put("longestOutageSeconds", outages.longestSeconds());
+        summary.put("longestOutagesWithMajority", outages.longestWithQuorum());
+        summary.putAll(metrics);
+        summary.put("violations", violations);
+        String json = Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(summary);
+        System.out.println(json);
+        TestFiles.write(summaryDirectory.resolve(name + ".json"), json + "\n");
+        if (!violations.isEmpty()) {
+            throw new AssertionError("found " + violations.size() + " violations; first: " + violations.get(0)
+                    + "; logs in " + cluster.fabric.logDirectory() + ", seed " + seed);
+        }
+    }
+
+    @Override
+    public void close() {
+        progressScheduler.shutdownNow();
+        cluster.fabric.close();
+        ClockSkewInjector.removeStaleSharedMemory();
+    }
+}

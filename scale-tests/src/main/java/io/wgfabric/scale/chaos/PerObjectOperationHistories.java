@@ -1,0 +1,68 @@
+package io.wgfabric.scale.chaos;
+
+import io.wgfabric.simulation.history.LinearizabilityChecker;
+import io.wgfabric.simulation.history.LinearizabilityResult;
+import io.wgfabric.simulation.history.Operation;
+import io.wgfabric.simulation.history.OperationHistory;
+import io.wgfabric.simulation.history.SequentialModel;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/**
+ * The operation histories of independent objects of one type, each checked separately for linearizability. Thread-safe.
+ */
+final class PerObjectOperationHistories<S, I, O> {
+    /** The limit on model steps when checking one object. A few hundred are typically needed. */
+    private static final long MAX_MODEL_STEPS = 2_000_000;
+
+    private final String kind;
+    private final SequentialModel<S, I, O> model;
+    private final Map<String, OperationHistory<I, O>> histories = new ConcurrentHashMap<>();
+
+    PerObjectOperationHistories(String kind, SequentialModel<S, I, O> model) {
+        this.kind = kind;
+        this.model = model;
+    }
+
+    void add(String key, Operation<I, O> operation) {
+        histories.computeIfAbsent(key, name -> new OperationHistory<>()).add(operation);
+    }
+
+    /**
+     * The totals of one linearizability check.
+     *
+     * @param inconclusive the number of objects whose check exceeded the step limit
+     */
+    record CheckSummary(int objects, int operations, int inconclusive) {}
+
+    /**
+     * Checks every history for linearizability.
+     *
+     * @param onViolation receives a description of each history that is not linearizable
+     */
+    CheckSummary check(Consumer<String> onViolation) {
+        int operations = 0;
+        int inconclusive = 0;
+        for (Map.Entry<String, OperationHistory<I, O>> entry : histories.entrySet()) {
+            List<Operation<I, O>> history = entry.getValue().operations();
+            operations += history.size();
+            LinearizabilityResult<I, O> result = LinearizabilityChecker.check(model, history, MAX_MODEL_STEPS);
+            if (result instanceof LinearizabilityResult.NotLinearizable<I, O> failure) {
+                onViolation.accept("not linearizable: " + kind + " " + entry.getKey() + "\n  linearizable prefix: "
+                        + format(failure.order()) + "\n  cannot linearize any of: " + format(failure.stuck())
+                        + "\n  full history: " + format(history));
+            } else if (result instanceof LinearizabilityResult.Inconclusive<I, O>) {
+                inconclusive++;
+            }
+        }
+        return new CheckSummary(histories.size(), operations, inconclusive);
+    }
+
+    private String format(List<Operation<I, O>> operations) {
+        StringBuilder text = new StringBuilder();
+        operations.forEach(operation -> text.append("\n    ").append(operation));
+        return text.toString();
+    }
+}

@@ -1,0 +1,361 @@
+package io.wgfabric.scale.chaos;
+
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.ClockSkewInjector;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.TestFiles;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Injects random, overlapping faults, mostly into a minority of the managers, and heals each after a bounded time. The
+ * schedule depends only on the seed and on which manager is leader at each point. Runs from {@link #start} to
+ * {@link #stop}.
+ */
+final class RandomFaultScheduler {
+    private static final int MIN_CLUSTER_SIZE = 3;
+    private static final int MAX_CLUSTER_SIZE = 5;
+
+    /** The types of fault that can be injected. */
+    private enum FaultType {
+        KILL(true, false),
+        KILL_LEADER(true, false),
+        PAUSE(true, false),
+        PAUSE_LEADER(true, false),
+        PULL(true, false),
+        PULL_LEADER(true, false),
+        CUT_OFF(true, false),
+        CUT_OFF_LEADER(true, false),
+        CUT_OUTGOING(true, false),
+        CUT_INCOMING(true, false),
+        CUT_LINE(true, false),
+        CUT_LINE_FOR_LONG(true, false),
+        SLOW(false, false),
+        CLOCK(false, false),
+        MOVE(true, false),
+        MOVE_ALL(true, true),
+        EMPTY_DISK(true, false),
+        REPLACE(true, false),
+        RESIZE(false, false),
+        KILL_MAJORITY(true, true),
+        PAUSE_MAJORITY(true, true),
+        CUT_MAJORITY(true, true);
+
+        /** Whether the managers affected by this fault count as unavailable for the quorum. */
+        final boolean takesVictimsDown;
+
+        final boolean affectsMajority;
+
+        FaultType(boolean takesVictimsDown, boolean affectsMajority) {
+            this.takesVictimsDown = takesVictimsDown;
+            this.affectsMajority = affectsMajority;
+        }
+
+        boolean changesMembership() {
+            return this == EMPTY_DISK || this == REPLACE || this == RESIZE;
+        }
+
+        String label() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+
+    private record ActiveFault(FaultType type, Set<FabricNode> victims) {}
+
+    private final ChaosCluster cluster;
+    private final HistoryRecorder recorder;
+    private final Random random;
+    private final Path logFile;
+    private final FaultInjector injector;
+    private final List<ActiveFault> activeFaults = new CopyOnWriteArrayList<>();
+    private final List<Thread> faultThreads = new CopyOnWriteArrayList<>();
+    private final Semaphore membershipPermit = new Semaphore(1);
+    private final Map<String, Integer> faultCounts = new TreeMap<>();
+    private final Thread thread = new Thread(this::run, "chaos-nemesis");
+    private volatile @Nullable WriteOutageTracker outages;
+    private volatile boolean stopped;
+
+    /** Creates a fault scheduler for a run of the given total duration. */
+    RandomFaultScheduler(ChaosCluster cluster, HistoryRecorder recorder, Duration runDuration, long seed) {
+        this.cluster = cluster;
+        this.recorder = recorder;
+        random = new Random(seed);
+        logFile = cluster.fabric.logDirectory().resolve("nemesis.log");
+        injector = new FaultInjector(cluster, runDuration);
+        thread.setDaemon(true);
+    }
+
+    void start(WriteOutageTracker tracker) {
+        outages = tracker;
+        thread.start();
+    }
+
+    /** Stops injecting faults and waits until all active faults have been healed. */
+    void stop() throws InterruptedException {
+        stopped = true;
+        thread.join();
+        for (Thread faultThread : faultThreads) {
+            faultThread.join();
+        }
+    }
+
+    /** Returns a human-readable description of the active faults. */
+    String describeActiveFaults() {
+        return activeFaults.stream()
+                .map(fault -> fault.type().label() + " "
+                        + fault.victims().stream()
+                                .map(FabricNode::name)
+                                .sorted()
+                                .collect(Collectors.joining("+")))
+                .collect(Collectors.joining(", "));
+    }
+
+    /** Returns how many faults of each type have been injected. */
+    synchronized Map<String, Integer> faultCounts() {
+        return new TreeMap<>(faultCounts);
+    }
+
+    /** Returns the total number of faults injected so far. */
+    synchronized int totalFaults() {
+        return faultCounts.values().stream().mapToInt(Integer::intValue).sum();
+    }
+
+    private synchronized void countFault(FaultType type) {
+        faultCounts.merge(type.label(), 1, Integer::sum);
+    }
+
+    private void run() {
+        // Start with an isolation fault, so that even the shortest run has one.
+        List<FaultType> pending = new ArrayList<>(List.of(FaultType.PULL));
+        while (!stopped) {
+            if (pending.isEmpty()) {
+                pending.addAll(List.of(FaultType.values()));
+                Collections.shuffle(pending, random);
+            }
+            // Defer faults that cannot run now instead of skipping them, so that all types occur equally often.
+            for (int i = 0; i < pending.size(); i++) {
+                if (tryStartFault(pending.get(i))) {
+                    pending.remove(i);
+                    break;
+                }
+            }
+            FaultInjector.sleep(300 + random.nextInt(1_500));
+        }
+    }
+
+    private boolean tryStartFault(FaultType type) {
+        boolean changesAddress = type == FaultType.MOVE || type == FaultType.MOVE_ALL;
+        if ((changesAddress && !FaultInjector.RARE_FAULTS)
+                || (type == FaultType.CLOCK && ClockSkewInjector.library().isEmpty())) {
+            return true;
+        }
+        if ((type.changesMembership() || type.affectsMajority) && !membershipPermit.tryAcquire()) {
+            return false;
+        }
+        List<FabricNode> members;
+        ActiveFault fault;
+        synchronized (activeFaults) {
+            members = cluster.members();
+            Set<FabricNode> victims = selectVictims(type, members, affectedNodes());
+            if (victims.isEmpty() && type != FaultType.RESIZE) {
+                releaseMembershipPermit(type);
+                return false;
+            }
+            fault = new ActiveFault(type, victims);
+            activeFaults.add(fault);
+        }
+        updateQuorumHealth();
+        countFault(type);
+        long seed = random.nextLong();
+        Thread faultThread = new Thread(() -> runFault(fault, members, new Random(seed)), "chaos-" + type.label());
+        faultThread.setDaemon(true);
+        faultThreads.add(faultThread);
+        faultThread.start();
+        return true;
+    }
+
+    /**
+     * Releases the permit that serializes membership changes, if the given fault type holds it. Only one change runs at
+     * a time, and never while a majority is down.
+     */
+    private void releaseMembershipPermit(FaultType type) {
+        if (type.changesMembership() || type.affectsMajority) {
+            membershipPermit.release();
+        }
+    }
+
+    private Set<FabricNode> affectedNodes() {
+        return activeFaults.stream().flatMap(fault -> fault.victims().stream()).collect(Collectors.toSet());
+    }
+
+    private Set<FabricNode> selectVictims(FaultType type, List<FabricNode> members, Set<FabricNode> affected) {
+        int minority = (members.size() - 1) / 2;
+        if (type.affectsMajority) {
+            if (!affected.isEmpty()) {
+                return Set.of();
+            }
+            List<FabricNode> shuffled = new ArrayList<>(members);
+            Collections.shuffle(shuffled, random);
+            int count = type == FaultType.MOVE_ALL
+                    ? members.size()
+                    : minority + 1 + random.nextInt(members.size() - minority);
+            return new HashSet<>(shuffled.subList(0, count));
+        }
+        if (affected.size() >= minority) {
+            return Set.of();
+        }
+        boolean targetsLeader = type.label().endsWith("-leader");
+        List<FabricNode> candidates =
+                targetsLeader ? cluster.leader().map(List::of).orElse(List.of()) : members;
+        List<FabricNode> unaffected =
+                candidates.stream().filter(host -> !affected.contains(host)).toList();
+        return unaffected.isEmpty() || type == FaultType.RESIZE
+                ? Set.of()
+                : Set.of(unaffected.get(random.nextInt(unaffected.size())));
+    }
+
+    private void runFault(ActiveFault fault, List<FabricNode> members, Random faultRandom) {
+        log("Injecting " + fault.type().label() + " on " + fault.victims());
+        try {
+            switch (fault.type()) {
+                case KILL, KILL_LEADER, KILL_MAJORITY -> injector.kill(fault.victims(), faultRandom);
+                case PAUSE, PAUSE_LEADER, PAUSE_MAJORITY -> injector.pause(fault.victims(), faultRandom);
+                case PULL, PULL_LEADER -> injector.isolate(fault.victims(), faultRandom);
+                case CUT_OFF, CUT_OFF_LEADER, CUT_MAJORITY ->
+                    injector.partition(fault.victims(), members, true, true, faultRandom);
+                case CUT_OUTGOING -> injector.partition(fault.victims(), members, true, false, faultRandom);
+                case CUT_INCOMING -> injector.partition(fault.victims(), members, false, true, faultRandom);
+                case CUT_LINE -> injector.partitionPair(fault.victims(), members, false, faultRandom);
+                case CUT_LINE_FOR_LONG -> injector.partitionPair(fault.victims(), members, true, faultRandom);
+                case SLOW -> injector.degradeNetwork(fault.victims(), faultRandom);
+                case CLOCK -> injector.skewClocks(fault.victims(), faultRandom);
+                case MOVE, MOVE_ALL -> injector.changeAddresses(fault.victims());
+                case EMPTY_DISK -> wipeDisks(fault.victims());
+                case REPLACE -> replace(fault.victims());
+                case RESIZE -> resize();
+            }
+        } catch (TestClusterException e) {
+            recorder.recordViolation(
+                    "cannot heal fault " + fault.type().label() + " on " + fault.victims() + ": " + e.getMessage());
+        } catch (RuntimeException e) {
+            e.printStackTrace(System.out);
+            recorder.recordViolation("test harness error: " + e);
+        } finally {
+            activeFaults.remove(fault);
+            releaseMembershipPermit(fault.type());
+            updateQuorumHealth();
+            log("Finished " + fault.type().label() + " on " + fault.victims());
+        }
+    }
+
+    /**
+     * Wipes managers' disks. A manager that lost its data must not act under its old ID, so it must fail to start and
+     * then rejoin as a new member.
+     */
+    private void wipeDisks(Set<FabricNode> victims) {
+        for (FabricNode host : victims) {
+            host.kill();
+            TestFiles.deleteRecursively(host.host().dataDirectory());
+            host.relaunch();
+            if (host.machine().awaitExit() == 0) {
+                recorder.recordViolation(
+                        host + " exited successfully on an empty disk, but should have failed to start");
+            }
+            cluster.remove(host);
+            host.wipe();
+            cluster.join(host);
+        }
+    }
+
+    private void replace(Set<FabricNode> victims) {
+        for (FabricNode host : victims) {
+            decommission(host);
+            List<FabricNode> spareHosts = cluster.spareHosts();
+            cluster.join(spareHosts.get(0));
+        }
+    }
+
+    private void decommission(FabricNode host) {
+        cluster.remove(host);
+        int status = host.machine().awaitExit();
+        if (status != 1) {
+            recorder.recordViolation("removed manager " + host + " exited with status " + status + " instead of 1; see "
+                    + host.local().logFile());
+        }
+        host.wipe();
+    }
+
+    private void resize() {
+        List<FabricNode> members = cluster.members();
+        if (members.size() >= MAX_CLUSTER_SIZE) {
+            while (cluster.members().size() > MIN_CLUSTER_SIZE) {
+                decommissionOne();
+                FaultInjector.sleep(100);
+            }
+            return;
+        }
+        while (cluster.members().size() < MAX_CLUSTER_SIZE) {
+            cluster.join(cluster.spareHosts().get(0));
+            updateQuorumHealth();
+        }
+    }
+
+    /**
+     * Removes one manager that has no active fault. A faulty manager might be unable to exit, which would block the
+     * wait for it.
+     */
+    private void decommissionOne() {
+        ActiveFault removal;
+        synchronized (activeFaults) {
+            Set<FabricNode> affected = affectedNodes();
+            Optional<FabricNode> candidate = cluster.members().stream()
+                    .filter(host -> !affected.contains(host))
+                    .findFirst();
+            if (candidate.isEmpty()) {
+                return;
+            }
+            removal = new ActiveFault(FaultType.RESIZE, Set.of(candidate.get()));
+            activeFaults.add(removal);
+        }
+        try {
+            removal.victims().forEach(this::decommission);
+        } finally {
+            activeFaults.remove(removal);
+            updateQuorumHealth();
+        }
+    }
+
+    /** Reports to the outage tracker whether a quorum is up and connected. */
+    private void updateQuorumHealth() {
+        WriteOutageTracker tracker = outages;
+        if (tracker == null) {
+            return;
+        }
+        Set<FabricNode> down = activeFaults.stream()
+                .filter(fault -> fault.type().takesVictimsDown)
+                .flatMap(fault -> fault.victims().stream())
+                .collect(Collectors.toSet());
+        List<FabricNode> members = cluster.members();
+        long up = members.stream().filter(host -> !down.contains(host)).count();
+        tracker.setHasQuorum(up >= members.size() / 2 + 1);
+    }
+
+    private void log(String message) {
+        TestFiles.append(logFile, Instant.now() + " " + message + "\n");
+    }
+}

@@ -1,0 +1,121 @@
+package io.wgfabric.scale.dataplane;
+
+import io.wgfabric.simulation.cluster.FabricNode;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.TestClusterException;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Reads the keys configured on a node's WireGuard interfaces. Kernel interfaces are queried with {@code wg}. Userspace
+ * interfaces are queried over their socket, which takes under a millisecond, so a small machine can poll twenty nodes
+ * continuously.
+ */
+final class WireGuardInterfaceInspector {
+    private static final List<String> NAMES = List.of("wgf0", "wgf1");
+    private static final byte[] GET_REQUEST = "get=1\n\n".getBytes(StandardCharsets.US_ASCII);
+    private static final String PUBLIC_KEY_PREFIX = "public_key=";
+
+    private WireGuardInterfaceInspector() {}
+
+    /** Returns the public keys of all peers on the node's main and spare WireGuard interfaces. */
+    static Set<String> peerKeys(FabricNode node) {
+        Set<String> keys = new HashSet<>();
+        boolean userspace = false;
+        for (String name : NAMES) {
+            Path socket = node.host().socketDirectory().resolve(name + ".sock");
+            if (Files.exists(socket)) {
+                userspace = true;
+                keys.addAll(peerKeysFromSocket(socket));
+            }
+        }
+        return userspace ? keys : peerKeysFromWg(node);
+    }
+
+    /** Returns whether the node has any WireGuard interface. */
+    static boolean exist(FabricNode node) {
+        return node.host().interfaces().stream().anyMatch(candidate -> NAMES.contains(candidate.name()));
+    }
+
+    /** Returns the PSKs on the main interface by peer public key, omitting peers without one. */
+    static Map<String, String> presharedKeys(FabricNode node) {
+        Map<String, String> keys = new HashMap<>();
+        node.host()
+                .runChecked("wg", "show", NAMES.get(0), "preshared-keys")
+                .out()
+                .lines()
+                .forEach(line -> {
+                    String[] columns = line.split("\t", 2);
+                    if (!columns[1].equals("(none)")) {
+                        keys.put(columns[0], columns[1]);
+                    }
+                });
+        return keys;
+    }
+
+    private static Set<String> peerKeysFromWg(FabricNode node) {
+        return node.host()
+                .run("wg", "show", "all", "peers")
+                .out()
+                .lines()
+                .map(line -> line.split("\t", 2)[1])
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * Reads an interface's peer keys from its socket. Returns no keys if the spare interface disappears in the
+     * meantime.
+     */
+    private static Set<String> peerKeysFromSocket(Path socket) {
+        StringBuilder response = new StringBuilder();
+        try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+            channel.connect(UnixDomainSocketAddress.of(socket));
+            channel.write(ByteBuffer.wrap(GET_REQUEST));
+            ByteBuffer buffer = ByteBuffer.allocate(1 << 16);
+            while (response.indexOf("\n\n") < 0 && channel.read(buffer) >= 0) {
+                buffer.flip();
+                response.append(StandardCharsets.US_ASCII.decode(buffer));
+                buffer.clear();
+            }
+        } catch (IOException e) {
+            if (socket.endsWith(NAMES.get(1) + ".sock")) {
+                return Set.of();
+            }
+            throw new TestClusterException("cannot query WireGuard socket " + socket + ": " + e.getMessage(), e);
+        }
+        if (!response.toString().contains("errno=0")) {
+            throw new TestClusterException("WireGuard socket " + socket + " returned an error");
+        }
+        return response.toString()
+                .lines()
+                .filter(line -> line.startsWith(PUBLIC_KEY_PREFIX))
+                .map(line -> Base64.getEncoder()
+                        .encodeToString(HexFormat.of().parseHex(line.substring(PUBLIC_KEY_PREFIX.length()))))
+                .collect(Collectors.toSet());
+    }
+
+    /** Kills a node's userspace WireGuard with kill -9, which also removes its interfaces. */
+    static void kill(FabricNode node) {
+        node.host().processes().stream()
+                .filter(candidate -> candidate.info().command().orElse("").endsWith("wireguard-go"))
+                .forEach(ProcessHandle::destroyForcibly);
+        node.run("ip", "link", "delete", FabricNode.INTERFACE);
+        Await.until(
+                "the WireGuard interfaces of " + node + " to disappear",
+                () -> node.publicKey().isEmpty());
+    }
+}

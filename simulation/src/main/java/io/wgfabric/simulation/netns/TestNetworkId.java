@@ -1,0 +1,43 @@
+package io.wgfabric.simulation.netns;
+
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A unique prefix for the names of one test network's namespaces and other resources. It consists of the creating
+ * process's PID and a per-process sequence number.
+ */
+public record TestNetworkId(long pid, int number) {
+    private static final AtomicInteger NEXT = new AtomicInteger(1);
+    private static final Pattern PATTERN = Pattern.compile("fab([0-9]{1,9})n([0-9]{1,6})");
+
+    /** Returns a new ID for this process. */
+    static TestNetworkId next() {
+        return new TestNetworkId(ProcessHandle.current().pid(), NEXT.getAndIncrement());
+    }
+
+    /** Parses a test network ID, or returns empty if the text is not one. */
+    static Optional<TestNetworkId> parse(String text) {
+        Matcher matcher = PATTERN.matcher(text);
+        return matcher.matches()
+                ? Optional.of(new TestNetworkId(Long.parseLong(matcher.group(1)), Integer.parseInt(matcher.group(2))))
+                : Optional.empty();
+    }
+
+    /** Returns the ID of the test network that owns a network namespace, or empty if none does. */
+    static Optional<TestNetworkId> ofNamespace(String namespace) {
+        int dash = namespace.indexOf('-');
+        return dash < 0 ? Optional.empty() : parse(namespace.substring(0, dash));
+    }
+
+    String namespace(String name) {
+        return this + "-" + name;
+    }
+
+    @Override
+    public String toString() {
+        return "fab" + pid + "n" + number;
+    }
+}

@@ -1,0 +1,141 @@
+package io.wgfabric.simulation.netns;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.net.Address;
+import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.PingStats;
+import io.wgfabric.simulation.machine.PingStream;
+import io.wgfabric.simulation.machine.ExternalCommands;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests the test network with real network namespaces. Requires root. */
+@Timeout(60)
+@Tag("host")
+final class NamespaceTestNetworkTest {
+    private static final Address ONE = Address.parse("10.77.0.1");
+    private static final Address TWO = Address.parse("10.77.9.2");
+    private static final Address UNASSIGNED = Address.parse("10.77.9.3");
+
+    @ParameterizedTest
+    @EnumSource
+    void hostsReachEachOtherAndCloseRemovesEverything(NamespaceNetwork.Topology topology) {
+        String hostAddresses = ExternalCommands.runChecked("ip", "addr").out();
+        Path directory;
+        String id;
+        Process sleeper;
+        NamespaceHost removedHost;
+        try (NamespaceNetwork network = NamespaceNetwork.open(topology)) {
+            id = network.id();
+            directory = network.directory();
+            NamespaceHost one = network.add("one", ONE.toString());
+            NamespaceHost two = network.add("two", TWO.toString());
+
+            assertEquals(Set.of(UNASSIGNED), one.unreachable(List.of(TWO, UNASSIGNED)));
+            assertEquals(Set.of(), two.unreachable(List.of(ONE)));
+            assertEquals(List.of(ONE), addressesOf(one, "eth0"));
+            assertEquals(
+                    hostAddresses, ExternalCommands.runChecked("ip", "addr").out(), "the real host's addresses must not change");
+
+            sleeper = one.spawnPiped(List.of("sleep", "1000"));
+            removedHost = one;
+        }
+        assertThrows(
+                TestClusterException.class, () -> removedHost.run("true"), "commands must fail after the network is closed");
+        assertFalse(sleeper.isAlive());
+        assertFalse(Files.exists(directory));
+        assertTrue(NetworkNamespaces.list().stream().noneMatch(name -> name.startsWith(id)));
+    }
+
+    private static List<Address> addressesOf(NamespaceHost host, String name) {
+        return host.interfaces().stream()
+                .filter(iface -> iface.name().equals(name))
+                .flatMap(iface -> iface.addresses().stream())
+                .toList();
+    }
+
+    @Test
+    void eachHostHasPrivateSocketDirectory() {
+        try (NamespaceNetwork network = NamespaceNetwork.open(NamespaceNetwork.Topology.BRIDGE)) {
+            NamespaceHost one = network.add("one", ONE.toString());
+            NamespaceHost two = network.add("two", TWO.toString());
+
+            one.runChecked("touch", "/run/wireguard/wgf0.sock");
+
+            assertTrue(
+                    one.run("ls", "/run/wireguard").out().contains("wgf0.sock"),
+                    "the socket must be visible to later processes");
+            assertTrue(Files.exists(one.socketDirectory().resolve("wgf0.sock")));
+            assertEquals("", two.run("ls", "/run/wireguard").out());
+        }
+    }
+
+    @Test
+    void pingStreamCountsPacketsLostDuringOutage() {
+        try (NamespaceNetwork network = NamespaceNetwork.open(NamespaceNetwork.Topology.BRIDGE)) {
+            NamespaceHost one = network.add("one", ONE.toString());
+            NamespaceHost two = network.add("two", TWO.toString());
+            one.awaitPing(TWO);
+            try (PingStream pings = new PingStream(one, TWO, Duration.ofMillis(10))) {
+                pings.awaitReplies(10);
+                setPingReplies(two, false);
+                Await.sleep(Duration.ofMillis(200));
+                setPingReplies(two, true);
+                pings.awaitReplies(10);
+                PingStats stats = pings.stop();
+                assertTrue(stats.lost() >= 10 && stats.lost() <= 60, stats::toString);
+                assertEquals(Duration.ofMillis(10L * stats.lost()), stats.longestOutage(), stats::toString);
+            }
+        }
+    }
+
+    private static void setPingReplies(NamespaceHost host, boolean enabled) {
+        host.runChecked("sh", "-c", "echo " + (enabled ? 0 : 1) + " >/proc/sys/net/ipv4/icmp_echo_ignore_all");
+    }
+
+    @Test
+    void removesResourcesOfKilledLab() throws Exception {
+        Process owner = new ProcessBuilder("sleep", "1000").start();
+        TestNetworkId labId = new TestNetworkId(owner.pid(), 1);
+        Path directory = Files.createTempDirectory("fabric-lab-");
+        TestNetworkRegistry.add(labId, directory);
+        ExternalCommands.runChecked("ip", "netns", "add", labId.namespace("p1"));
+
+        NamespaceNetwork.removeAbandoned();
+        assertTrue(
+                NetworkNamespaces.list().contains(labId.namespace("p1")),
+                "the namespace must remain while its owner is running");
+
+        owner.destroyForcibly().waitFor();
+        assertTrue(NamespaceNetwork.removeAbandoned() >= 1);
+        assertFalse(NetworkNamespaces.list().contains(labId.namespace("p1")));
+        assertFalse(Files.exists(directory));
+    }
+
+    @Test
+    void closeKeepsOnlyLogs() throws Exception {
+        Path logs;
+        Path directory;
+        try (NamespaceNetwork network = NamespaceNetwork.open(NamespaceNetwork.Topology.BRIDGE)) {
+            directory = network.directory();
+            logs = network.logDirectory();
+            Files.writeString(logs.resolve("m1.log"), "why\n");
+            Files.writeString(directory.resolve("secret"), "key\n");
+        }
+        assertFalse(Files.exists(directory));
+        assertEquals("why\n", Files.readString(logs.resolve("m1.log")));
+    }
+}
