@@ -1,4 +1,4 @@
-package io.wgfabric.agent;
+package io.wgfabric.agent.metrics;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.TunnelReport;
@@ -15,7 +15,7 @@ import java.util.Objects;
  * peers, plus a round-robin share of all peers in case a manager missed a report. Managers extrapolate handshake ages
  * between reports. Not thread-safe.
  */
-final class PeerReportSampler {
+public final class PeerReportSampler {
     /**
      * The target number of heartbeats within which every peer's status is reported once. A cycle takes longer if there
      * are too many peers.
@@ -31,7 +31,7 @@ final class PeerReportSampler {
      * @param all all reports, in a stable order
      * @param afterIdle whether heartbeats were skipped before this one, in which case it covers a full cycle
      */
-    List<TunnelReport> next(List<TunnelReport> all, boolean afterIdle) {
+    public List<TunnelReport> next(List<TunnelReport> all, boolean afterIdle) {
         int size = all.size();
         int from = size == 0 ? 0 : cursor % size;
         List<TunnelReport> rotated = new ArrayList<>(all);
