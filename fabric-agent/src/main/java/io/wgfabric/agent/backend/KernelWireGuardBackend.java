@@ -16,7 +16,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The backend for kernel WireGuard, configured with {@code wg} from wireguard-tools 1.0 or newer. */
-public final class KernelWireGuardBackend extends AbstractWireGuardBackend {
+final class KernelWireGuardBackend extends AbstractWireGuardBackend {
     private static final String STDIN = "/dev/stdin";
     private static final Path VERSION_FILE = Path.of("/sys/module/wireguard/version");
 

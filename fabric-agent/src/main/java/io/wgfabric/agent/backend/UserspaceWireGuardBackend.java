@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * in its own session and outlives the agent, so the agent's systemd unit needs {@code KillMode=process}. It exits when
  * its interface is deleted.
  */
-public final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
+final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     /** The environment variable that selects the userspace implementation, as in {@code wg-quick}. */
     public static final String IMPLEMENTATION_VARIABLE = "WG_QUICK_USERSPACE_IMPLEMENTATION";
 

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** The service that manages a host's DNS configuration, with which the agent registers its DNS server. */
-public enum HostResolver {
+enum HostResolver {
     /** Split DNS through systemd-resolved: only the overlay's domains go to the server on the overlay link. */
     RESOLVED,
     /** Split DNS through NetworkManager's dnsmasq. */

@@ -34,7 +34,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Runs read-only diagnostics on this host, its node and the managers that it knows. A run takes a few seconds. */
-public final class Doctor {
+final class Doctor {
     private static final int MAX_MTU_PATHS = 3;
 
     private final InstantSource clock;

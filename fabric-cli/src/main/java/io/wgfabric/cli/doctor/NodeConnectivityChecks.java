@@ -12,7 +12,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Diagnoses connectivity between two nodes from what the managers know about them. All methods are pure functions. */
-public final class NodeConnectivityChecks {
+final class NodeConnectivityChecks {
     /** The maximum lifetime of a WireGuard session (REJECT_AFTER_TIME). */
     private static final long MAX_SESSION_SECONDS = 180;
 

@@ -4,7 +4,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A sequential model of a register that supports read, write and compare-and-set. */
-public final class CasRegisterModel
+final class CasRegisterModel
         implements SequentialModel<Long, CasRegisterModel.Request, CasRegisterModel.Response> {
 
     /** An operation on the register. */

@@ -7,7 +7,7 @@ package io.wgfabric.simulation.lab;
  * @param peers the number of initial peers, from 2 to {@link #MAX_PEERS}; one more joins after the failover
  * @param keep whether the cluster keeps running after the scenarios until the user stops it
  */
-public record LabOptions(int managers, int peers, boolean keep) {
+record LabOptions(int managers, int peers, boolean keep) {
     public static final int MAX_MANAGERS = 7;
     public static final int MAX_PEERS = 200;
 
@@ -16,7 +16,7 @@ public record LabOptions(int managers, int peers, boolean keep) {
      *
      * @throws IllegalArgumentException if a count is out of range, with a message suitable for users
      */
-    public LabOptions {
+    LabOptions {
         if (managers < 1 || managers > MAX_MANAGERS) {
             throw new IllegalArgumentException(
                     "--managers must be between 1 and " + MAX_MANAGERS + ", got " + managers);
