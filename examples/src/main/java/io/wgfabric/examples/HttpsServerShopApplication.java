@@ -41,7 +41,8 @@ public final class HttpsServerShopApplication {
         server.createContext(RequestHandler.API_PREFIX, new JdkHttpServerAdapter(manager.handler()));
         server.createContext(
                 "/customers/",
-                new HttpsServerShopApplication(new EdgeBoxShop(manager::fabric, EdgeBoxShop.requireEnv("SHOP_KEY")))::serve);
+                new HttpsServerShopApplication(new EdgeBoxShop(manager::fabric, EdgeBoxShop.requireEnv("SHOP_KEY")))
+                        ::serve);
         server.start();
         var unused = manager.ready().thenRun(() -> System.out.println("Shop is ready."));
     }

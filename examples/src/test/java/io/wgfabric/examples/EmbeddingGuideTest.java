@@ -68,7 +68,9 @@ class EmbeddingGuideTest {
     private static String run(String classPath, String mainClass) {
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
         ExternalCommands.Result result = ExternalCommands.run(
-                PROGRAM_TIMEOUT, Map.of(), ExternalCommands.args(java, JvmCommands.FAST_STARTUP, "-cp", classPath, mainClass));
+                PROGRAM_TIMEOUT,
+                Map.of(),
+                ExternalCommands.args(java, JvmCommands.FAST_STARTUP, "-cp", classPath, mainClass));
         assertTrue(result.ok(), result.err());
         return result.out();
     }

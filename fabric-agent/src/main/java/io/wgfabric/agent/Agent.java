@@ -1,6 +1,5 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.agent.backend.WireGuardBackends;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.metrics.MetricsFileWriter;
@@ -14,6 +13,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -74,20 +74,8 @@ public final class Agent implements AutoCloseable {
         reporter = new StatusReporter(
                 node, tunnel::description, client, receiver, renewer, endpoints, gateway, rotator, executor, clock);
         loop = new ReconcileLoop(
-                store,
-                identity,
-                client,
-                receiver,
-                reporter,
-                rotator,
-                tunnel,
-                host,
-                gateway,
-                networks,
-                routing,
-                scheduler,
-                executor,
-                clock);
+                store, identity, client, receiver, reporter, rotator, tunnel, host, gateway, networks, routing,
+                scheduler, executor, clock);
     }
 
     /**

@@ -174,7 +174,8 @@ final class DeviceGateway {
             missingKeys = desired.peers().size() < netmap.devices().size() || currentKeys.port() != gateways.port();
             ActualNetwork actual = tunnel(currentKeys).read();
             tunnel(currentKeys)
-                    .apply(Reconciler.reconcile(desired, actual, clock.instant()).changes());
+                    .apply(Reconciler.reconcile(desired, actual, clock.instant())
+                            .changes());
             Map<NodeId, ActualPeer> connected = new HashMap<>();
             for (Member device : netmap.devices()) {
                 ActualPeer entry = actual.main().peers().get(device.keys().main());

@@ -1,6 +1,5 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.agent.nat.StunClient;
@@ -16,6 +15,7 @@ import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.core.wire.ApiRequests;
 import io.wgfabric.core.wire.ProblemType;
 import java.io.IOException;

@@ -46,8 +46,9 @@ public final class ExitNodeSelector {
             throw new IOException("a node cannot be its own exit node");
         }
         if (!DesiredNetworkFactory.isExitNode(exit)) {
-            throw new IOException("node " + exit.name() + " is not an exit node; run 'fabric peer advertise-routes 0.0.0.0/0,::/0'"
-                    + " on it, then approve the routes with 'fabric node routes'");
+            throw new IOException(
+                    "node " + exit.name() + " is not an exit node; run 'fabric peer advertise-routes 0.0.0.0/0,::/0'"
+                            + " on it, then approve the routes with 'fabric node routes'");
         }
         boolean hub = netmap.member(self).map(Member::isHub).orElse(false);
         if (netmap.isHubAndSpoke() && !hub && !exit.isHub()) {
@@ -94,8 +95,8 @@ public final class ExitNodeSelector {
         networks.refresh(netmap.pools());
         routing.resolve(netmap.managerApis());
         routing.loadExitNode(self);
-        DesiredNetwork desired =
-                networks.restrictToSupported(DesiredNetworkFactory.of(netmap, self, store.keyStore().keys(), networks.attached()));
+        DesiredNetwork desired = networks.restrictToSupported(
+                DesiredNetworkFactory.of(netmap, self, store.keyStore().keys(), networks.attached()));
         WireGuardBackends.open(interfaceName, store.keyStore().keys().allPublic())
                 .applyRouting(routing.create(netmap, self, desired, networks.physicalNetworks(), netmap.managerApis()));
     }

@@ -95,7 +95,9 @@ public final class HostSettingsStore {
 
     /** Returns the reason why this node is quarantined, or empty if it is not. */
     Optional<String> quarantineReason() throws IOException {
-        return directory.readIfExists(NodeFile.QUARANTINE, QuarantineState.class).map(QuarantineState::why);
+        return directory
+                .readIfExists(NodeFile.QUARANTINE, QuarantineState.class)
+                .map(QuarantineState::why);
     }
 
     /**

@@ -5,8 +5,8 @@ import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.agent.dns.DnsConfigurator;
 import io.wgfabric.agent.firewall.FirewallExceptions;
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
-import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.firewall.NftablesFirewall;
+import io.wgfabric.agent.firewall.OverlayTrafficLeakGuard;
 import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.wireguard.RouteConfig;
@@ -51,8 +51,8 @@ public final class LeaveClient {
         IdentityStore.Identity identity = store.identity();
         String interfaceName = identity.interfaceName();
         if (interfaceName != null) {
-            WireGuardBackend tunnel =
-                    WireGuardBackends.open(interfaceName, store.keyStore().keys().allPublic());
+            WireGuardBackend tunnel = WireGuardBackends.open(
+                    interfaceName, store.keyStore().keys().allPublic());
             tunnel.tearDown();
             Set<Integer> ports = new DeviceGateway(store, identity, InstantSource.system()).tearDown();
             NftablesFirewall firewall = new NftablesFirewall();

@@ -211,7 +211,8 @@ public record LocalStatus(
      * @throws IOException if it is missing or cannot be verified
      */
     public static Netmap netmap(NodeStore store, IdentityStore.Identity identity) throws IOException {
-        SignedNetmap stored = store.netmapFile().read()
+        SignedNetmap stored = store.netmapFile()
+                .read()
                 .orElseThrow(() -> new IOException("this node has no netmap yet; approve it with 'fabric"
                         + " node approve', or start it with 'fabric peer run'"));
         try {

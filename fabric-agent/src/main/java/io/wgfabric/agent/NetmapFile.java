@@ -56,8 +56,8 @@ public final class NetmapFile {
     /** Returns when the latest netmap was stored, or empty if there is none. */
     Optional<Instant> modifiedAt() throws IOException {
         try {
-            return Optional.of(
-                    Files.getLastModifiedTime(directory.resolve(NodeFile.NETMAP)).toInstant());
+            return Optional.of(Files.getLastModifiedTime(directory.resolve(NodeFile.NETMAP))
+                    .toInstant());
         } catch (NoSuchFileException e) {
             return Optional.empty();
         }

@@ -26,7 +26,8 @@ public final class NodeClientFactory {
         ControlClient client = of(store, identity.managers());
         try {
             SignedNetmap stored = store.netmapFile().read().orElse(SignedNetmap.of(""));
-            Netmap netmap = new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, InstantSource.system())
+            Netmap netmap = new NetmapVerifier(
+                            identity.cluster(), store.identityStore()::trustedCas, InstantSource.system())
                     .restore(stored)
                     .verified()
                     .netmap();

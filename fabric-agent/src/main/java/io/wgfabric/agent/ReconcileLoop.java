@@ -1,11 +1,10 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.agent.ReconcileScope.PeerSubset;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.metrics.PeerStats;
-import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PathChangeSignaler;
+import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.system.AgentClock;
@@ -28,6 +27,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -81,7 +81,8 @@ final class ReconcileLoop {
      *
      * @param subset the peers that an incremental pass covers, or null for a full pass
      */
-    private record Pass(Netmap netmap, Member self, @Nullable PeerSubset subset, ActualNetwork actual, Instant now) {
+    private record Pass(
+            Netmap netmap, Member self, @Nullable PeerSubset subset, ActualNetwork actual, Instant now) {
         boolean isFull() {
             return subset == null;
         }
@@ -180,7 +181,8 @@ final class ReconcileLoop {
         Duration delay = reconcile();
         Member self = receiver.self();
         boolean isGateway = self != null && self.isGateway();
-        scheduler.await(isGateway ? ReconcileScheduler.min(delay, NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL) : delay);
+        scheduler.await(
+                isGateway ? ReconcileScheduler.min(delay, NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL) : delay);
     }
 
     /** Runs one pass and returns the delay before the next one. A failure is logged and retried. */
@@ -194,8 +196,7 @@ final class ReconcileLoop {
                 scope.requestFullPass();
                 return ReconcileScheduler.RESYNC_INTERVAL;
             }
-            Member self =
-                    netmap == null ? null : netmap.member(identity.node()).orElse(null);
+            Member self = netmap == null ? null : netmap.member(identity.node()).orElse(null);
             if (netmap == null || self == null) {
                 return ReconcileScheduler.RESYNC_INTERVAL;
             }
@@ -427,7 +428,8 @@ final class ReconcileLoop {
             }
             return ReconcileScheduler.min(paths.nextDelay(), scope.untilResync(clock.nanoTime()));
         }
-        boolean rotationInProgress = pass.self().rotation() != null && !plan.changes().isEmpty();
+        boolean rotationInProgress =
+                pass.self().rotation() != null && !plan.changes().isEmpty();
         if (plan.convergesWhenApplied() && !handshakes.isWaiting() && !rotationInProgress) {
             scheduler.resetBackoff();
             if (roaming.isAnnouncing(pass.now())) {

@@ -1,8 +1,8 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.metrics.PeerReportSampler;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.metrics.PeerReportSampler;
 import io.wgfabric.agent.routing.SubnetReachability;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.NodeId;

@@ -206,8 +206,8 @@ class NetmapDeltaPersistenceTest {
             corrupted[offset] ^= 0x55;
             Files.write(file(), corrupted);
             VerifiedNetmapStore restarted = netmapStore();
-            NetmapVerifier.RestoreResult result =
-                    restarted.restore(new NodeStore(directory).netmapFile().read().orElseThrow());
+            NetmapVerifier.RestoreResult result = restarted.restore(
+                    new NodeStore(directory).netmapFile().read().orElseThrow());
             assertEquals(
                     offset < secondDeltaStart ? 1 : 2,
                     currentRevision(restarted),

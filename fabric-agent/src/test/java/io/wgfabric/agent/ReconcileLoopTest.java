@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.agent.system.AgentClock;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.wireguard.ActualNetwork;
@@ -30,6 +29,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.KeyPair;

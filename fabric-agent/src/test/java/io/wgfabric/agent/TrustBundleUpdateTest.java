@@ -78,7 +78,9 @@ class TrustBundleUpdateTest {
 
     private static VerifiedNetmapStore netmapStore(NodeStore store) throws IOException {
         return new VerifiedNetmapStore(
-                store, NodeId.of(1), new NetmapVerifier(CLUSTER, store.identityStore()::trustedCas, InstantSource.system()));
+                store,
+                NodeId.of(1),
+                new NetmapVerifier(CLUSTER, store.identityStore()::trustedCas, InstantSource.system()));
     }
 
     private String netmap(long revision, CertificateAuthority issuer, TrustBundle chain, TrustBundle listed) {
@@ -178,7 +180,8 @@ class TrustBundleUpdateTest {
     @Test
     void reportsCorruptTrustBundleFile() throws IOException {
         Files.writeString(store.directory().resolve("authorities.json"), "[]");
-        IOException thrown = assertThrows(IOException.class, () -> store.identityStore().trustBundle());
+        IOException thrown =
+                assertThrows(IOException.class, () -> store.identityStore().trustBundle());
         assertTrue(String.valueOf(thrown.getMessage()).contains("corrupt"), thrown.getMessage());
     }
 }

@@ -71,8 +71,7 @@ final class CommandServer implements AutoCloseable {
         try {
             ServerSocketChannel listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
             try {
-                CommandServer server =
-                        new CommandServer(NodeFile.COMMAND_SOCKET.in(directory), listener, acceptor);
+                CommandServer server = new CommandServer(NodeFile.COMMAND_SOCKET.in(directory), listener, acceptor);
                 startDaemon("fabric-commands", server::acceptLoop);
                 return server::close;
             } catch (IOException e) {

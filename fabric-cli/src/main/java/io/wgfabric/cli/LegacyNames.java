@@ -62,7 +62,8 @@ final class LegacyNames implements IParameterPreprocessor {
 
     @Override
     @SuppressWarnings("JdkObsolete") // picocli passes a Stack, with the next argument last
-    public boolean preprocess(Stack<String> stack, CommandSpec command, @Nullable ArgSpec arg, Map<String, Object> info) {
+    public boolean preprocess(
+            Stack<String> stack, CommandSpec command, @Nullable ArgSpec arg, Map<String, Object> info) {
         Collections.reverse(stack);
         Collections.copy(stack, translate(command, stack));
         Collections.reverse(stack);

@@ -255,8 +255,8 @@ final class PeerCommand {
         @Override
         public Integer call() throws IOException {
             // A manager can advertise routes like any node, for example as the exit node for its devices.
-            NodeStore managerStore =
-                    new NodeStore(DataDirectory.nodeDirectory(nodeOptions.store().directory()));
+            NodeStore managerStore = new NodeStore(
+                    DataDirectory.nodeDirectory(nodeOptions.store().directory()));
             NodeStore store = managerStore.hasJoined() ? managerStore : nodeOptions.store();
             IdentityStore.Identity identity = store.identity();
             boolean hub = routes.contains("hub");

@@ -123,7 +123,8 @@ final class ServerCommand {
                 }
                 return 0;
             }
-            ManagerApiClientFactory.CachingClientProvider access = new ManagerApiClientFactory.CachingClientProvider(options.dataDir());
+            ManagerApiClientFactory.CachingClientProvider access =
+                    new ManagerApiClientFactory.CachingClientProvider(options.dataDir());
             Runnable stopCommandServer =
                     CommandServer.start(options.dataDir(), command -> shareClient(access, command));
             Thread shutdownHook = new Thread(() -> stop(server, stopCommandServer), "fabric-stop");

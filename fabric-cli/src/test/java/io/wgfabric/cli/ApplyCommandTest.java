@@ -130,7 +130,8 @@ class ApplyCommandTest {
     void applyIsIdempotentAndExportRoundTrips() throws IOException {
         FabricServer first = bootstrap("m1");
         Revision before = first.fabric().view().revision();
-        assertTrue(run(first, 0, "apply", writeConfig(example), "--dry-run").endsWith("planned; nothing was changed.\n"));
+        assertTrue(
+                run(first, 0, "apply", writeConfig(example), "--dry-run").endsWith("planned; nothing was changed.\n"));
         assertEquals(before, first.fabric().view().revision());
 
         provision(first, example);

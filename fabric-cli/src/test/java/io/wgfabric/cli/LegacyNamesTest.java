@@ -60,6 +60,7 @@ class LegacyNamesTest {
     void valueThatEqualsFormerNameIsUnchanged(String line, String value) {
         CommandLine command = parse(line).get(2);
 
-        assertEquals(List.of(value), command.getParseResult().matchedArgs().get(0).originalStringValues());
+        assertEquals(
+                List.of(value), command.getParseResult().matchedArgs().get(0).originalStringValues());
     }
 }

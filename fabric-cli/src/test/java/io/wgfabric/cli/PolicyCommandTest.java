@@ -103,7 +103,8 @@ class PolicyCommandTest {
             assertEquals("Tags of node web-1: web\n", run(0, "node", "tag", "web-1", "-ops"));
             assertTrue(run(2, "node", "tag", "web-1", "-ops").contains("'ops': use +TAG"));
             run(0, "node", "tag", "db-1", "+db");
-            assertEquals("Readmitted node db-1; it reconnects when its agent runs.\n", run(0, "node", "readmit", "db-1"));
+            assertEquals(
+                    "Readmitted node db-1; it reconnects when its agent runs.\n", run(0, "node", "readmit", "db-1"));
 
             String testOutput = run(0, "policy", "test", writePolicy(POLICY));
             assertTrue(

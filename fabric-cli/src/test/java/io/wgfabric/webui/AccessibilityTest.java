@@ -41,7 +41,8 @@ class AccessibilityTest {
         fabric = new WebUiCluster(
                 root,
                 1,
-                (name, self, other, id) -> TunnelReport.direct(id, other.equals("p3") || name.equals("p3") ? null : 90L));
+                (name, self, other, id) ->
+                        TunnelReport.direct(id, other.equals("p3") || name.equals("p3") ? null : 90L));
         for (int number = 1; number <= 4; number++) {
             fabric.nodes.join("p" + number, fabric.createToken(1));
         }

@@ -156,7 +156,8 @@ class KeycloakSignInTest {
         OperatorFile admin = OperatorFile.read(fabric.adminFile());
         List<String> second =
                 List.of("127.0.0.1:" + fabric.managers.get(1).settings().port());
-        return ManagerApiClientFactory.forOperator(new OperatorFile(admin.cluster(), second, admin.authority(), idToken))
+        return ManagerApiClientFactory.forOperator(
+                        new OperatorFile(admin.cluster(), second, admin.authority(), idToken))
                 .call(method, path, null, String.class);
     }
 

@@ -144,7 +144,8 @@ public final class DeviceAdmission {
         if (view.node(id).isPresent()) {
             return CompletableFuture.completedStage(config(view, id, key, exit));
         }
-        Bytes presharedKey = view.cluster().orElseThrow().presharedKeys().on() ? Bytes.of(SecretCipher.generateKey()) : null;
+        Bytes presharedKey =
+                view.cluster().orElseThrow().presharedKeys().on() ? Bytes.of(SecretCipher.generateKey()) : null;
         DeviceSpec device = new DeviceSpec(
                 id,
                 spec.name(),
@@ -254,7 +255,8 @@ public final class DeviceAdmission {
     }
 
     private DeviceSpec toDevice(FabricView view, RequestId request, ImportedPeer peer) {
-        NodeId id = DeterministicIdGenerator.node(keyring.cluster(), peer.publicKey().toString(), request);
+        NodeId id = DeterministicIdGenerator.node(
+                keyring.cluster(), peer.publicKey().toString(), request);
         return new DeviceSpec(
                 id,
                 peer.name(),

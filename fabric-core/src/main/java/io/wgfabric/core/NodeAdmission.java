@@ -115,7 +115,8 @@ public final class NodeAdmission {
             return rejectInvalid(e, remoteAddress);
         }
         RequestId requestId = deriveRequestId(request.request(), tlsKey);
-        NodeId node = DeterministicIdGenerator.node(keyring.cluster(), token.id().text(), requestId);
+        NodeId node =
+                DeterministicIdGenerator.node(keyring.cluster(), token.id().text(), requestId);
         JoinNode command = new JoinNode(
                 token.id(),
                 node,

@@ -26,10 +26,10 @@ class LeaderFailoverTest {
     void leaderCrashLosesNoAcknowledgedWrites(@TempDir Path directory) throws Exception {
         List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
         String cluster = "killed-" + Long.toHexString(System.nanoTime());
-        try (RaftMemberProcess a =
-                        RaftMemberProcess.start(cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
-                RaftMemberProcess b =
-                        RaftMemberProcess.start(cluster, "b", addresses.get(1), directory.resolve("b"), false, addresses);
+        try (RaftMemberProcess a = RaftMemberProcess.start(
+                        cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
+                RaftMemberProcess b = RaftMemberProcess.start(
+                        cluster, "b", addresses.get(1), directory.resolve("b"), false, addresses);
                 JGroupsLog log = member(cluster, "c", addresses, 2, directory)) {
             RecordingReplica replica = new RecordingReplica();
             log.start(replica);
@@ -63,8 +63,8 @@ class LeaderFailoverTest {
     void pausedLeaderIsReplacedAndRejoinsWithoutDisruption(@TempDir Path directory) throws Exception {
         List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
         String cluster = "paused-" + Long.toHexString(System.nanoTime());
-        try (RaftMemberProcess a =
-                        RaftMemberProcess.start(cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
+        try (RaftMemberProcess a = RaftMemberProcess.start(
+                        cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
                 JGroupsLog b = member(cluster, "b", addresses, 1, directory);
                 JGroupsLog c = member(cluster, "c", addresses, 2, directory)) {
             RecordingReplica replica = new RecordingReplica();

@@ -99,7 +99,10 @@ class MemberAuthorizationTest {
             LogException failure = assertInstanceOf(LogException.class, thrown.getCause());
             assertSame(LogException.Outcome.UNKNOWN, failure.outcome());
             assertEquals("2", a.append("while still a voter"));
-            a.log().removeVoter("c", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            a.log()
+                    .removeVoter("c", RaftTestCluster.TIMEOUT)
+                    .toCompletableFuture()
+                    .get(15, TimeUnit.SECONDS);
             long startNanos = System.nanoTime();
             await().atMost(Duration.ofSeconds(5))
                     .until(() -> !a.log().status().connected().contains("c"));

@@ -89,8 +89,9 @@ final class ClusterDiscovery {
     private final SecretCipher sealer;
 
     ClusterDiscovery(String secret) {
-        sealer =
-                new SecretCipher(Bytes.sha256(secret.getBytes(StandardCharsets.UTF_8)).toArray()).derive("discovery");
+        sealer = new SecretCipher(
+                        Bytes.sha256(secret.getBytes(StandardCharsets.UTF_8)).toArray())
+                .derive("discovery");
     }
 
     /**

@@ -343,7 +343,9 @@ public final class ControlClient {
                 .header("Content-Type", "application/json")
                 .method(
                         method,
-                        body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(JsonRecordCodec.write(body)))
+                        body == null
+                                ? BodyPublishers.noBody()
+                                : BodyPublishers.ofByteArray(JsonRecordCodec.write(body)))
                 .build();
     }
 

@@ -432,7 +432,8 @@ final class PeerPathEvaluation {
         boolean closely = state.liveness.isActive(now) || state.liveness.hasLostPing();
         if (closely) {
             nextDelay = min(
-                    nextDelay, max(PathFailureDetector.ACTIVE_POLL_INTERVAL, POLL_INTERVAL_PER_NODE.multipliedBy(nodeCount)));
+                    nextDelay,
+                    max(PathFailureDetector.ACTIVE_POLL_INTERVAL, POLL_INTERVAL_PER_NODE.multipliedBy(nodeCount)));
         }
         if (state.liveness.needsProbe(nodeCount, now)) {
             suspected.add(peer);

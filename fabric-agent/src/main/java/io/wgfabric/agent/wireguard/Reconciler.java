@@ -96,7 +96,10 @@ public final class Reconciler {
      * specific route moves a peer to the spare interface, and removing it moves the peer back.
      */
     private static void putRoutes(
-            DesiredNetwork desired, ActualNetwork actual, PeerInterfaceAssignment assignment, List<NetworkChange> changes) {
+            DesiredNetwork desired,
+            ActualNetwork actual,
+            PeerInterfaceAssignment assignment,
+            List<NetworkChange> changes) {
         Map<Prefix, IpRoute> desiredRoutes = poolRoutes(desired);
         desiredRoutes.forEach((prefix, route) -> {
             if (!Objects.equals(route, actual.main().routes().get(prefix))) {

@@ -26,7 +26,9 @@ class NetmapStreamClientTest {
         }
         assertTrue(attempts < 130, "too many attempts in one hour: " + attempts);
         assertEquals(NetmapStreamClient.MAX_QUARANTINE_BACKOFF, backoff);
-        assertEquals(NetmapStreamClient.MAX_BACKOFF, NetmapStreamClient.nextBackoff(backoff, NetmapStreamClient.MAX_BACKOFF));
+        assertEquals(
+                NetmapStreamClient.MAX_BACKOFF,
+                NetmapStreamClient.nextBackoff(backoff, NetmapStreamClient.MAX_BACKOFF));
     }
 
     @Test

@@ -71,18 +71,17 @@ public record AccessPolicy(
         if (rules.size() > Limits.MAX_POLICY_RULES || tests().size() > Limits.MAX_POLICY_TESTS) {
             return Optional.of(Message.of(
                     "a policy can have at most %s rules and %s tests; use groups and tags to combine them",
-                    Limits.MAX_POLICY_RULES,
-                    Limits.MAX_POLICY_TESTS));
+                    Limits.MAX_POLICY_RULES, Limits.MAX_POLICY_TESTS));
         }
         SortedMap<String, List<Selector>> definedGroups = groups == null ? Collections.emptySortedMap() : groups;
         for (String name : definedGroups.keySet()) {
             if (!isValidGroupName(name)) {
-                return Optional.of(Message.of(
-                        "invalid group name '%s': use a-z, 0-9, _ and -, and start with a letter", name));
+                return Optional.of(
+                        Message.of("invalid group name '%s': use a-z, 0-9, _ and -, and start with a letter", name));
             }
             if (definedGroups.get(name).stream().anyMatch(member -> member.kind() == Selector.Kind.GROUP)) {
-                return Optional.of(Message.of(
-                        "group %s contains another group; list that group's members instead", name));
+                return Optional.of(
+                        Message.of("group %s contains another group; list that group's members instead", name));
             }
         }
         Optional<Message> undefinedGroupError = selectors()
@@ -90,9 +89,7 @@ public record AccessPolicy(
                         selector.kind() == Selector.Kind.GROUP && !definedGroups.containsKey(selector.value()))
                 .map(selector -> Message.of(
                         "group %s is not defined in this policy; write node:%s for a node, or tag:%s for a tag",
-                        selector,
-                        selector,
-                        selector))
+                        selector, selector, selector))
                 .findFirst();
         if (undefinedGroupError.isPresent()) {
             return undefinedGroupError;
@@ -120,8 +117,7 @@ public record AccessPolicy(
                 : Optional.of(Message.of(
                         "after expanding groups, this policy lists %s nodes, tags and subnets, but the limit is %s;"
                                 + " use tags for large groups",
-                        selectorCount,
-                        Limits.MAX_POLICY_SELECTORS));
+                        selectorCount, Limits.MAX_POLICY_SELECTORS));
     }
 
     /** Returns all selectors that appear in the rules, tests and groups. */

@@ -1,6 +1,5 @@
 package io.wgfabric.cli.admin;
 
-import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.policy.AccessPolicy;
@@ -9,7 +8,6 @@ import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.TableCells;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.ApiCommand;
-import io.wgfabric.cli.support.ClientOptions;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.ApiResponses.SessionInfo;
 import io.wgfabric.core.wire.TokenInfo.CreateTokenResponse;
@@ -110,9 +108,12 @@ public final class ApplyCommand extends ApiCommand {
 
     /** Runs the new policy's tests before any change. */
     private void requirePassingPolicy(@Nullable AccessPolicy policy) throws IOException {
-        List<String> failures = policy == null ? List.of() : client.api().testPolicy(policy).value().failures();
+        List<String> failures = policy == null
+                ? List.of()
+                : client.api().testPolicy(policy).value().failures();
         if (!failures.isEmpty()) {
-            throw new IOException("nothing was changed because the policy's tests failed: " + TableCells.join(failures));
+            throw new IOException(
+                    "nothing was changed because the policy's tests failed: " + TableCells.join(failures));
         }
     }
 

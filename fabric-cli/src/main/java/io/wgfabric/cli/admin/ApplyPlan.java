@@ -115,9 +115,8 @@ final class ApplyPlan {
         forEachMissing(
                 live.reservations,
                 desired,
-                (name, address) -> addRequest(
-                        "- reservation " + address + " for " + name,
-                        api -> api.releaseAddress(address)));
+                (name, address) ->
+                        addRequest("- reservation " + address + " for " + name, api -> api.releaseAddress(address)));
         forEachMissing(
                 desired,
                 live.reservations,
@@ -204,8 +203,8 @@ final class ApplyPlan {
             }
             if (retained.size() < target.size()) {
                 boolean sameSite = desired.sameSite() != null;
-                additions.add(
-                        () -> addNodeUpdate(name, "routes " + target, (api, id) -> api.approveRoutes(id, target, sameSite)));
+                additions.add(() ->
+                        addNodeUpdate(name, "routes " + target, (api, id) -> api.approveRoutes(id, target, sameSite)));
             }
         });
         additions.forEach(Runnable::run);

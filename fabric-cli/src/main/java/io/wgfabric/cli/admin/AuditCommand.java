@@ -1,6 +1,5 @@
 package io.wgfabric.cli.admin;
 
-import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.cli.output.TableCells;
 import io.wgfabric.cli.output.TextTable;
@@ -193,7 +192,8 @@ public final class AuditCommand extends ApiCommand {
 
     /** Returns the cursor from which following starts: {@code limit} entries before the end. */
     private long tailCursor() throws IOException {
-        List<AuditEntry> items = client.api().readAuditLog(nodeLog, null, limit).value().items();
+        List<AuditEntry> items =
+                client.api().readAuditLog(nodeLog, null, limit).value().items();
         return items.isEmpty() ? 0 : items.get(0).number() - 1;
     }
 
@@ -217,7 +217,8 @@ public final class AuditCommand extends ApiCommand {
         }
         TextTable table = TextTable.of(header);
         for (AuditEntry entry : entries) {
-            List<Object> row = new ArrayList<>(List.of(entry.number(), entry.time(), entry.actor().id()));
+            List<Object> row = new ArrayList<>(
+                    List.of(entry.number(), entry.time(), entry.actor().id()));
             Stream.of(entry.actor().from(), entry.action(), entry.subject(), entry.outcome(), entry.detail())
                     .forEach(cell -> row.add(TableCells.text(cell)));
             if (wide) {
@@ -257,7 +258,8 @@ public final class AuditCommand extends ApiCommand {
             }
             ByteArrayOutputStream lines = new ByteArrayOutputStream();
             AuditLogReader reader = new AuditLogReader(nodeLog, after);
-            reader.readToEnd(client.api(), line -> lines.writeBytes((line.json() + "\n").getBytes(StandardCharsets.UTF_8)));
+            reader.readToEnd(
+                    client.api(), line -> lines.writeBytes((line.json() + "\n").getBytes(StandardCharsets.UTF_8)));
             AtomicFiles.write(file, lines.toByteArray());
             AuditEntry newest = reader.verifier().last();
             String message = newest == null

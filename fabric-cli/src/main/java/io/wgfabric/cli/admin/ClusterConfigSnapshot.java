@@ -58,7 +58,9 @@ final class ClusterConfigSnapshot {
         for (AddressInfo row : client.listAddresses().value()) {
             NodeName name = row.reservedFor();
             if (name != null && !name.equals(GatewaySettings.RESERVED_NAME)) {
-                reservations.computeIfAbsent(name.text(), key -> new TreeSet<>()).add(row.address());
+                reservations
+                        .computeIfAbsent(name.text(), key -> new TreeSet<>())
+                        .add(row.address());
             }
         }
         MeshResponse settings = client.getMesh().value();
@@ -112,7 +114,8 @@ final class ClusterConfigSnapshot {
         SortedMap<String, SortedSet<String>> records = new TreeMap<>();
         for (DnsNameInfo name : response.names()) {
             if (!name.node()) {
-                records.computeIfAbsent(name.name().text(), key -> new TreeSet<>()).add(name.target());
+                records.computeIfAbsent(name.name().text(), key -> new TreeSet<>())
+                        .add(name.target());
             }
         }
         SortedMap<String, List<Endpoint>> upstreams = new TreeMap<>();

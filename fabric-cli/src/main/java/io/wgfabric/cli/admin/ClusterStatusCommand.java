@@ -36,7 +36,8 @@ public final class ClusterStatusCommand extends ApiCommand {
         StringBuilder out = new StringBuilder();
         appendField(out, "Cluster", status.cluster());
         appendField(out, "Served by", status.manager().name() + ", version " + status.version());
-        appendField(out, "Leader", status.leader() == null ? null : status.leader().name());
+        appendField(
+                out, "Leader", status.leader() == null ? null : status.leader().name());
         String staleNote = Boolean.TRUE.equals(status.stale()) ? " (stale: not confirmed by a quorum)" : "";
         appendField(out, "Revision", status.revision() + staleNote);
         appendField(out, "Feature level", status.level() + upgradeHint(managers));
@@ -87,6 +88,9 @@ public final class ClusterStatusCommand extends ApiCommand {
     }
 
     private static void appendField(StringBuilder out, String label, @Nullable Object value) {
-        out.append(label).append(" ".repeat(14 - label.length())).append(TableCells.text(value)).append('\n');
+        out.append(label)
+                .append(" ".repeat(14 - label.length()))
+                .append(TableCells.text(value))
+                .append('\n');
     }
 }

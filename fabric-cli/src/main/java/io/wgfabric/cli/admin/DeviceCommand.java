@@ -15,7 +15,6 @@ import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.NodeNameCompleter;
 import io.wgfabric.cli.support.Subcommands;
-import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.storage.AtomicFiles;
 import io.wgfabric.core.wire.DeviceMessages.AddDeviceRequest;
 import io.wgfabric.core.wire.DeviceMessages.DeviceConfig;
@@ -323,8 +322,9 @@ public final class DeviceCommand {
             }
             Response<GatewayList> gateways = nodes == null && host == null && port == null && !newKey
                     ? client.api().getGateways()
-                    : client.api().setGateways(new SetGatewaysRequest(
-                            nodes == null ? null : NodeCommand.noneToEmpty(nodes), host, port, newKey));
+                    : client.api()
+                            .setGateways(new SetGatewaysRequest(
+                                    nodes == null ? null : NodeCommand.noneToEmpty(nodes), host, port, newKey));
             printer.print(gateways, DeviceCommand::formatGateways);
             return 0;
         }

@@ -44,7 +44,8 @@ public final class DnsCommand {
             printer.print(client.api().getDns(), dns -> {
                 TextTable table = new TextTable("NAME", "TYPE", "TARGET", "SOURCE");
                 for (DnsNameInfo row : TableCells.sortedByName(dns.names(), DnsNameInfo::name)) {
-                    table.row(row.name() + "." + dns.domain(), row.type(), row.target(), row.node() ? "node" : "record");
+                    table.row(
+                            row.name() + "." + dns.domain(), row.type(), row.target(), row.node() ? "node" : "record");
                 }
                 for (DnsSettings.Upstream upstream : dns.upstreams()) {
                     table.row(upstream.domain(), "NS", TableCells.join(upstream.servers()), "upstream");
@@ -116,7 +117,8 @@ public final class DnsCommand {
         @Override
         public Integer call() throws IOException {
             FabricClient api = client.api();
-            printer.print(domain.isEmpty() ? api.getDns() : api.setDnsDomain(domain.get(0)), dns -> dns.domain() + "\n");
+            printer.print(
+                    domain.isEmpty() ? api.getDns() : api.setDnsDomain(domain.get(0)), dns -> dns.domain() + "\n");
             return 0;
         }
     }
@@ -151,7 +153,9 @@ public final class DnsCommand {
                     .toList();
             DnsSettings.Upstream upstream = new DnsSettings.Upstream(domain, parsed);
             String resolvers = parsed.isEmpty() ? "their default DNS servers" : String.join(", ", servers);
-            printer.print(client.api().setDnsUpstream(upstream), dns -> "Nodes now resolve " + domain + " through " + resolvers + ".\n");
+            printer.print(
+                    client.api().setDnsUpstream(upstream),
+                    dns -> "Nodes now resolve " + domain + " through " + resolvers + ".\n");
             return 0;
         }
     }

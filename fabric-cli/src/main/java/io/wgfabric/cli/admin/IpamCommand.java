@@ -98,7 +98,9 @@ public final class IpamCommand {
         @Override
         public Integer call() throws IOException {
             NodeName node = new NodeName(name);
-            printer.print(client.api().reserveAddress(address, node), row -> "Reserved address " + address + " for node " + node + ".\n");
+            printer.print(
+                    client.api().reserveAddress(address, node),
+                    row -> "Reserved address " + address + " for node " + node + ".\n");
             return 0;
         }
     }

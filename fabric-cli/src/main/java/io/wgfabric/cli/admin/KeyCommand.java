@@ -11,9 +11,9 @@ import io.wgfabric.core.wire.SigningKeyInfo;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Iterator;
-import java.util.stream.Stream;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
@@ -41,7 +41,9 @@ public final class KeyCommand {
 
         @Override
         public Iterator<String> iterator() {
-            return Stream.of(SigningKeyType.values()).map(KeyCommand::displayName).iterator();
+            return Stream.of(SigningKeyType.values())
+                    .map(KeyCommand::displayName)
+                    .iterator();
         }
     }
 
@@ -128,7 +130,14 @@ public final class KeyCommand {
         TextTable table = new TextTable("KEY", "STATE", "ACTIVE", "OLDEST", "NEWEST", "SINCE", "OUTDATED NODES");
         for (SigningKeyInfo key : keys) {
             String since = key.newest() == 1 ? "-" : TimeFormat.formatRelative(key.since(), now);
-            table.row(TableCells.label(key.key()), TableCells.label(key.state()), key.used(), key.oldest(), key.newest(), since, TableCells.text(key.behind()));
+            table.row(
+                    TableCells.label(key.key()),
+                    TableCells.label(key.state()),
+                    key.used(),
+                    key.oldest(),
+                    key.newest(),
+                    since,
+                    TableCells.text(key.behind()));
         }
         return table.toString();
     }

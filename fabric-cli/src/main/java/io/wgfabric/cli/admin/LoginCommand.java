@@ -127,8 +127,8 @@ final class LoginCommand implements Callable<Integer> {
                 tokens.idToken(),
                 OperatorFile.OidcSession.of(
                         provider.issuer(), provider.client(), tokens.refreshToken(), provider.recheckSeconds()));
-        ApiResponses.SessionInfo session =
-                ManagerApiClientFactory.forOperator(signedIn).call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
+        ApiResponses.SessionInfo session = ManagerApiClientFactory.forOperator(signedIn)
+                .call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));
         printer.printValue(session, () -> "Signed in as " + session.name() + " with role " + session.access() + ".\n");
     }
@@ -136,7 +136,9 @@ final class LoginCommand implements Callable<Integer> {
     private void printLink() throws IOException {
         printer.print(
                 clientOptions.api().createSignInLink(),
-                signIn -> (Terminal.isStdoutTty() ? QrImage.of(signIn.link()).map(QrImage::text).orElse("") : "")
+                signIn -> (Terminal.isStdoutTty()
+                                ? QrImage.of(signIn.link()).map(QrImage::text).orElse("")
+                                : "")
                         + "This one-time link signs you in to the web UI. It expires at " + signIn.expires()
                         + ":\n\n    " + signIn.link() + "\n");
     }

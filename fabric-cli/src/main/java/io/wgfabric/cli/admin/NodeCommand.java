@@ -91,7 +91,9 @@ public final class NodeCommand {
         public Integer call() throws IOException {
             return watchOption.show(
                     printer,
-                    () -> all ? client.api().listNodesIncludingRemoved() : client.api().listNodes(),
+                    () -> all
+                            ? client.api().listNodesIncludingRemoved()
+                            : client.api().listNodes(),
                     nodes -> quiet ? names(nodes) : table(nodes, printer.isWide()));
         }
 
@@ -173,7 +175,9 @@ public final class NodeCommand {
         @Override
         public Integer call() throws IOException {
             printer.print(client.api().quarantineNode(node, reason, duration), row -> {
-                String until = duration == null ? "" : " until " + Objects.toString(row.standing().statusUntil(), "");
+                String until = duration == null
+                        ? ""
+                        : " until " + Objects.toString(row.standing().statusUntil(), "");
                 return "Quarantined node " + row.name() + until + ": " + reason + "\n";
             });
             return 0;
@@ -213,7 +217,9 @@ public final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            printer.print(client.api().rotateNodeKeys(node), row -> "Started key rotation for node " + row.name() + "; run 'fabric node show " + row.name()
+            printer.print(
+                    client.api().rotateNodeKeys(node),
+                    row -> "Started key rotation for node " + row.name() + "; run 'fabric node show " + row.name()
                             + "' to see its progress.\n");
             return 0;
         }
@@ -255,7 +261,8 @@ public final class NodeCommand {
 
         private static List<String> offlinePeerIds(FabricClient api) {
             return api.listNodes().value().stream()
-                    .filter(node -> node.role().equals("peer") && node.standing().status().equals("offline"))
+                    .filter(node -> node.role().equals("peer")
+                            && node.standing().status().equals("offline"))
                     .map(node -> node.id().text())
                     .toList();
         }
@@ -284,7 +291,8 @@ public final class NodeCommand {
         @Override
         public Integer call() throws IOException {
             NodeName newName = new NodeName(name);
-            printer.print(client.api().renameNode(node, newName), row -> "Renamed node " + node + " to " + newName + ".\n");
+            printer.print(
+                    client.api().renameNode(node, newName), row -> "Renamed node " + node + " to " + newName + ".\n");
             return 0;
         }
     }
@@ -331,7 +339,8 @@ public final class NodeCommand {
             FabricClient api = client.api();
             Response<NodeInfo> response = api.getNode(node);
             if (!changes.isEmpty()) {
-                SortedSet<String> tags = new TreeSet<>(response.value().joining().tags());
+                SortedSet<String> tags =
+                        new TreeSet<>(response.value().joining().tags());
                 for (String change : changes) {
                     String tag = change.replaceFirst("^[+" + TagRemovalPreprocessor.MARKER + "]", "");
                     if (change.startsWith("+") && !tag.isEmpty()) {
@@ -344,7 +353,9 @@ public final class NodeCommand {
                 response = api.setTags(node, tags);
             }
             printer.print(
-                    response, row -> "Tags of node " + row.name() + ": " + TableCells.join(row.joining().tags()) + "\n");
+                    response,
+                    row -> "Tags of node " + row.name() + ": "
+                            + TableCells.join(row.joining().tags()) + "\n");
             return 0;
         }
     }
@@ -367,7 +378,9 @@ public final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            printer.print(client.api().setHub(node, !off), row -> "Node " + row.name() + (off ? " is not a hub.\n" : " is a hub.\n"));
+            printer.print(
+                    client.api().setHub(node, !off),
+                    row -> "Node " + row.name() + (off ? " is not a hub.\n" : " is a hub.\n"));
             return 0;
         }
     }
@@ -402,7 +415,9 @@ public final class NodeCommand {
 
         @Override
         public Integer call() throws IOException {
-            List<Prefix> routes = approved == null ? null : noneToEmpty(approved).stream().map(Prefix::parse).toList();
+            List<Prefix> routes = approved == null
+                    ? null
+                    : noneToEmpty(approved).stream().map(Prefix::parse).toList();
             printer.print(
                     routes == null ? client.api().getNode(node) : client.api().approveRoutes(node, routes, sameSite),
                     row -> formatRoutes(row.forwarding()));
@@ -414,7 +429,9 @@ public final class NodeCommand {
             List<Prefix> standby = Objects.requireNonNullElse(routing.standbyRoutes(), List.of());
             TextTable table = new TextTable("SUBNET", "APPROVED");
             for (Prefix subnet : Objects.requireNonNullElse(routing.offeredRoutes(), List.<Prefix>of())) {
-                table.row(subnet, standby.contains(subnet) ? "yes (standby)" : approvedRoutes.contains(subnet) ? "yes" : "no");
+                table.row(
+                        subnet,
+                        standby.contains(subnet) ? "yes (standby)" : approvedRoutes.contains(subnet) ? "yes" : "no");
             }
             return table.toString();
         }

@@ -66,8 +66,8 @@ public final class PolicyCommand {
 
     private static String formatSummary(PolicyImpact effect) {
         int tests = effect.tests();
-        return pluralize(effect.rules(), "rule")
-                + (tests == 0 ? "" : ", " + pluralize(tests, "test") + " passed") + ".\n" + formatImpact(effect);
+        return pluralize(effect.rules(), "rule") + (tests == 0 ? "" : ", " + pluralize(tests, "test") + " passed")
+                + ".\n" + formatImpact(effect);
     }
 
     private static String pluralize(int number, String noun) {
@@ -77,8 +77,8 @@ public final class PolicyCommand {
     private static String formatImpact(PolicyImpact effect) {
         return effect.pairs() == null
                 ? ""
-                : "Access is reduced for " + effect.closed() + " of " + effect.pairs()
-                        + " node pairs and extended for " + effect.opened() + ".\n";
+                : "Access is reduced for " + effect.closed() + " of " + effect.pairs() + " node pairs and extended for "
+                        + effect.opened() + ".\n";
     }
 
     @Command(
@@ -203,7 +203,8 @@ public final class PolicyCommand {
         public Integer call() throws IOException {
             FabricClient api = client.api();
             Response<List<PolicyVersionInfo>> history = api.listPolicyVersions();
-            List<Integer> versions = history.value().stream().map(PolicyVersionInfo::version).toList();
+            List<Integer> versions =
+                    history.value().stream().map(PolicyVersionInfo::version).toList();
             int newest = versions.isEmpty() ? 0 : versions.get(versions.size() - 1);
             int target = version == null ? newest - 1 : version;
             if (target < 0 || (target > 0 && !versions.contains(target))) {

@@ -33,7 +33,8 @@ public final class TimeCommand {
                 StatusResponse status = response.value();
                 ClusterTimeInfo time = status.time();
                 return "Cluster   " + time.state() + "\nManagers  " + TableCells.text(time.agreed()) + "\nOffset    "
-                        + TableCells.text(time.offsetMillis()) + " ms on " + status.manager().name() + '\n'
+                        + TableCells.text(time.offsetMillis()) + " ms on "
+                        + status.manager().name() + '\n'
                         + (time.trouble() == null ? "" : "Problem   " + time.trouble() + '\n');
             });
             return 0;
@@ -57,8 +58,8 @@ public final class TimeCommand {
         }
 
         private static String format(SetTimeResponse response) {
-            StringBuilder out = new StringBuilder("Changed the cluster time from " + response.before()
-                    + " to " + response.now() + '\n');
+            StringBuilder out = new StringBuilder(
+                    "Changed the cluster time from " + response.before() + " to " + response.now() + '\n');
             for (NodeName name : response.letIn()) {
                 out.append("The quarantine of ")
                         .append(name)

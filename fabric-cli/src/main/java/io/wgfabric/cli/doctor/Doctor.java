@@ -93,13 +93,15 @@ final class Doctor {
         findings.add(finding);
     }
 
-    private static ManagerApiClientFactory.@Nullable ClientWithTrust connect(NodeInstallation installation) throws IOException {
+    private static ManagerApiClientFactory.@Nullable ClientWithTrust connect(NodeInstallation installation)
+            throws IOException {
         NodeStore node = installation.node();
         if (node == null) {
             return null;
         }
         return installation.settings() == null
-                ? new ManagerApiClientFactory.ClientWithTrust(NodeClientFactory.of(node), NodeClientFactory.trustManager(node.identityStore()))
+                ? new ManagerApiClientFactory.ClientWithTrust(
+                        NodeClientFactory.of(node), NodeClientFactory.trustManager(node.identityStore()))
                 : ManagerApiClientFactory.forDataDirectoryWithTrust(installation.dataDir());
     }
 
@@ -288,7 +290,8 @@ final class Doctor {
 
     private void checkNodeStatus(NodeInstallation installation, IdentityStore.Identity identity, ControlClient client) {
         try {
-            NodeInfo node = FabricClient.using(client).getNode(identity.node().text()).value();
+            NodeInfo node =
+                    FabricClient.using(client).getNode(identity.node().text()).value();
             add(ManagerChecks.checkNodeStatus(node, installation.startCommand()));
         } catch (FabricClientException e) {
             add(Finding.failed(

@@ -61,7 +61,8 @@ public final class DoctorCommand implements Callable<Integer> {
 
     private NodeConnectivityChecks.PairMember fetchNode(String node) throws IOException {
         FabricClient api = client.api();
-        return new NodeConnectivityChecks.PairMember(api.getNode(node).value(), api.listPairs(node).value());
+        return new NodeConnectivityChecks.PairMember(
+                api.getNode(node).value(), api.listPairs(node).value());
     }
 
     private static ArrayNode toJson(List<Finding> findings) {

@@ -95,7 +95,9 @@ final class ManagerProbe {
 
     private ManagerReport fetchStatus(ManagerReport report) {
         try {
-            StatusResponse status = FabricClient.using(client.forManagers(report.address())).getStatus().value();
+            StatusResponse status = FabricClient.using(client.forManagers(report.address()))
+                    .getStatus()
+                    .value();
             return new ManagerReport(report.address(), report.clockOffset(), status, null);
         } catch (FabricClientException e) {
             return new ManagerReport(report.address(), report.clockOffset(), null, e);

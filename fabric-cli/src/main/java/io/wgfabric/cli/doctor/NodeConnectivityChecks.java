@@ -33,7 +33,10 @@ final class NodeConnectivityChecks {
         }
 
         private @Nullable PairInfo pairWith(PairMember other) {
-            return pairs.stream().filter(pair -> pair.node().equals(other.node().id())).findFirst().orElse(null);
+            return pairs.stream()
+                    .filter(pair -> pair.node().equals(other.node().id()))
+                    .findFirst()
+                    .orElse(null);
         }
 
         /** Describes the node's WireGuard port for use in firewall advice. */

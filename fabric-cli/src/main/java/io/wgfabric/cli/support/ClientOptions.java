@@ -56,7 +56,9 @@ public final class ClientOptions {
             return FabricClient.using(sharedClient);
         }
         Path file = operatorFile();
-        return file == null ? FabricClient.using(ManagerApiClientFactory.forDataDirectory(dataDir())) : FabricClient.open(file);
+        return file == null
+                ? FabricClient.using(ManagerApiClientFactory.forDataDirectory(dataDir()))
+                : FabricClient.open(file);
     }
 
     /** Returns the operator credential file, or null to use the credential in the data directory. */

@@ -73,11 +73,10 @@ class ManagerChecksTest {
                 "no response from m2:7443: start the manager, open the"
                         + " port, or remove it with 'fabric node remove'",
                 down.summary());
-        assertTrue(
-                ManagerChecks.checkReachability(failedReport(0, "untrusted", "unknown CA"))
-                        .summary()
-                        .startsWith("cannot verify that m2:7443 belongs to this cluster: check"
-                                + " which process is using that port (unknown CA)"));
+        assertTrue(ManagerChecks.checkReachability(failedReport(0, "untrusted", "unknown CA"))
+                .summary()
+                .startsWith("cannot verify that m2:7443 belongs to this cluster: check"
+                        + " which process is using that port (unknown CA)"));
         assertEquals(
                 "m2:7443 rejected the request: node n-1 was removed",
                 ManagerChecks.checkReachability(failedReport(403, "node-removed", "node n-1 was removed"))

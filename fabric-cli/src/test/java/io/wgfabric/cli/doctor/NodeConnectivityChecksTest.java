@@ -26,7 +26,8 @@ class NodeConnectivityChecksTest {
         return new PairInfo(node, new NodeName("remote"), path, via, handshakeSeconds);
     }
 
-    private static List<String> diagnose(NodeConnectivityChecks.PairMember first, NodeConnectivityChecks.PairMember second) {
+    private static List<String> diagnose(
+            NodeConnectivityChecks.PairMember first, NodeConnectivityChecks.PairMember second) {
         return NodeConnectivityChecks.diagnose(first, second).stream()
                 .map(finding -> finding.severity().label() + ' ' + finding.summary())
                 .toList();

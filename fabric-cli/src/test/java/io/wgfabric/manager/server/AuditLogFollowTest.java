@@ -201,7 +201,9 @@ class AuditLogFollowTest {
         FabricServer server = cluster.init("m1");
         String context = DataDirectory.operatorFile(cluster.dataDirectory("m1")).toString();
         Path cursorFile = root.resolve("cursor");
-        String[] export = {"audit", "--follow", "-o", "json", "--cursor-file", cursorFile.toString(), "--context", context};
+        String[] export = {
+            "audit", "--follow", "-o", "json", "--cursor-file", cursorFile.toString(), "--context", context
+        };
         List<Long> numbers = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
             submit(server, new Command.ReserveAddress(Address.parse("10.0.7." + (i + 1)), new NodeName("n" + i)));

@@ -127,7 +127,8 @@ class FabricServerTest {
         FabricServer first = cluster.init("m1");
         FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
 
-        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m2", null, Void.class);
+        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
+                .call("DELETE", "/v1/nodes/m2", null, Void.class);
 
         assertTrue(second.awaitStop());
         await().until(() -> first.fabric().log().status().voters().size() == 1);
@@ -159,7 +160,8 @@ class FabricServerTest {
         partitioned.set(true);
         await().until(() -> third.fabric().log().status().connected().size() == 1);
 
-        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m3", null, Void.class);
+        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
+                .call("DELETE", "/v1/nodes/m3", null, Void.class);
 
         assertTrue(third.awaitStop());
         assertEquals(

@@ -217,7 +217,8 @@ final class ManagerAddressChangeTest {
             Files.writeString(hosts, "127.0.0.1 localhost\n192.0.2.1 m1.example.net\n");
             manager.awaitOutput("is running at revision");
 
-            ControlClient operator = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(manager.dataDirectory()));
+            ControlClient operator =
+                    ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(manager.dataDirectory()));
             operator.setManagers(List.of(manager.api()));
             awaitEndpoint(operator, "192.0.2.1");
             Files.writeString(hosts, "127.0.0.1 localhost\n192.0.2.7 m1.example.net\n");

@@ -128,7 +128,8 @@ class SealingKeyTest {
         FabricServer offline = cluster.join("m3", token);
         FabricServer removed = cluster.join("m4", token);
         awaitManagerKeys(first, 4);
-        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m4", null, Void.class);
+        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
+                .call("DELETE", "/v1/nodes/m4", null, Void.class);
         assertTrue(removed.awaitStop());
         byte[] before = readKey("m1");
         assertArrayEquals(before, readKey("m4"));

@@ -296,8 +296,8 @@ public final class CertificateAuthority {
 
     private static Bytes signEncoded(X509v3CertificateBuilder builder, PrivateKey key) {
         try {
-            return Bytes.of(
-                    builder.build(new EcdsaSigner(SignatureProviders.ecdsa(), key)).getEncoded());
+            return Bytes.of(builder.build(new EcdsaSigner(SignatureProviders.ecdsa(), key))
+                    .getEncoded());
         } catch (GeneralSecurityException | IOException e) {
             throw new CryptoException("cannot sign the certificate", e);
         }

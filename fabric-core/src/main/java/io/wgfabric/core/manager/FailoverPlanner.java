@@ -186,7 +186,8 @@ public final class FailoverPlanner {
         return router.isDevice()
                 || presence.last(router.id())
                         .filter(last -> presence.silence(router.id())
-                                                .compareTo(NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL.multipliedBy(2))
+                                                .compareTo(
+                                                        NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL.multipliedBy(2))
                                         < 0
                                 && !last.since().plus(SILENT_AFTER).isAfter(last.at()))
                         .isPresent();
@@ -230,7 +231,8 @@ public final class FailoverPlanner {
 
     private boolean isSilent(Node node) {
         return presence.silence(node.id())
-                        .compareTo(forwardingReport(node).isPresent() ? SILENT_AFTER : NodePresenceTracker.OFFLINE_AFTER)
+                        .compareTo(
+                                forwardingReport(node).isPresent() ? SILENT_AFTER : NodePresenceTracker.OFFLINE_AFTER)
                 >= 0;
     }
 

@@ -87,7 +87,8 @@ public final class SealingKeyRotation {
                 Bytes key = node.services() == null ? null : node.services().key();
                 // If a manager has not published a key, the state machine rejects the command and names that manager.
                 if (key != null && node.isActive()) {
-                    wrapped.put(node.id(), ManagerEncryptionKey.wrap(key, purpose(cluster, node.id(), generation), newKey));
+                    wrapped.put(
+                            node.id(), ManagerEncryptionKey.wrap(key, purpose(cluster, node.id(), generation), newKey));
                 }
             }
             return new RotateSealingKey(generation, secrets, wrapped);

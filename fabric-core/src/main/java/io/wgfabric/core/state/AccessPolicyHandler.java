@@ -41,6 +41,8 @@ final class AccessPolicyHandler {
                 SUBJECT,
                 "version %s, %s",
                 number,
-                policy == null ? Message.of("no policy: all traffic is allowed") : policy.rules().size() + " rules");
+                policy == null
+                        ? Message.of("no policy: all traffic is allowed")
+                        : policy.rules().size() + " rules");
     }
 }

@@ -94,18 +94,14 @@ final class AddressHandler {
                 if (pool.length() < MIN_PREFIX_LENGTH_V4 || pool.length() > MAX_PREFIX_LENGTH_V4) {
                     return Message.of(
                             "pool %s must be between a /%s and a /%s",
-                            pool,
-                            MIN_PREFIX_LENGTH_V4,
-                            MAX_PREFIX_LENGTH_V4);
+                            pool, MIN_PREFIX_LENGTH_V4, MAX_PREFIX_LENGTH_V4);
                 }
             } else if (!UNIQUE_LOCAL_V6.contains(pool.address())
                     || pool.length() < MIN_PREFIX_LENGTH_V6
                     || pool.length() > MAX_PREFIX_LENGTH_V6) {
                 return Message.of(
                         "pool %s must be a unique local prefix of fd00::/8, between a /%s and a /%s",
-                        pool,
-                        MIN_PREFIX_LENGTH_V6,
-                        MAX_PREFIX_LENGTH_V6);
+                        pool, MIN_PREFIX_LENGTH_V6, MAX_PREFIX_LENGTH_V6);
             }
             for (Prefix other : pools.subList(0, i)) {
                 if (pool.overlaps(other)) {

@@ -1,7 +1,7 @@
 package io.wgfabric.core.state;
 
-import io.wgfabric.api.common.Message;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.Message;
 import org.jspecify.annotations.Nullable;
 
 /**

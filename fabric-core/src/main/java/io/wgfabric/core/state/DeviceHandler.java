@@ -95,9 +95,8 @@ public final class DeviceHandler {
                 return Message.of("the gateway key was changed concurrently; retry the request");
             }
             if (!command.devices().isEmpty() && countDevices(tx) > 0) {
-                return Message.of(
-                        "the existing devices use a different gateway key than the imported ones;"
-                                + " remove them first, or add the new devices with 'fabric device add'");
+                return Message.of("the existing devices use a different gateway key than the imported ones;"
+                        + " remove them first, or add the new devices with 'fabric device add'");
             }
         }
         int port = command.shared().port();
@@ -110,9 +109,8 @@ public final class DeviceHandler {
                 return Message.of(
                         "node %s already uses port %s for the mesh;"
                                 + " choose a gateway with a different --wireguard-port, or a different port for"
-                                          + " devices",
-                        node.name(),
-                        port);
+                                + " devices",
+                        node.name(), port);
             }
         }
         return null;
@@ -217,7 +215,8 @@ public final class DeviceHandler {
                 : CommandHandlerResult.accepted(id, "%s, routes %s", detail, device.routes());
     }
 
-    private static @Nullable CommandHandlerResult validateToken(StateTransaction tx, InternalCommand.AddDevice command) {
+    private static @Nullable CommandHandlerResult validateToken(
+            StateTransaction tx, InternalCommand.AddDevice command) {
         TokenId token = command.token();
         DeviceSpec device = command.device();
         boolean usesDefaults = device.routes().isEmpty() && device.addresses().isEmpty();
@@ -300,6 +299,7 @@ public final class DeviceHandler {
                 tx.updateNode(device.withRouting(device.routing().withGateway(gateway.id())));
             }
         }
-        return CommandHandlerResult.accepted(gateway.id(), "took over %s devices", command.devices().size());
+        return CommandHandlerResult.accepted(
+                gateway.id(), "took over %s devices", command.devices().size());
     }
 }

@@ -89,7 +89,11 @@ final class DnsHandler {
         }
         tx.cluster = cluster.withDns(dns);
         tx.events.add(new Event.DnsChanged(dns));
-        return CommandHandlerResult.accepted(SUBJECT, "%s at %s", command.upstream().domain(), command.upstream().servers());
+        return CommandHandlerResult.accepted(
+                SUBJECT,
+                "%s at %s",
+                command.upstream().domain(),
+                command.upstream().servers());
     }
 
     /** Returns whether a custom record has this name, which makes it unavailable to nodes. */

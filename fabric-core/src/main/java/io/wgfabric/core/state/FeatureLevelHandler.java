@@ -28,9 +28,9 @@ final class FeatureLevelHandler {
                 Reason.LEVEL_TOO_LOW,
                 outdatedManagers.isEmpty()
                         ? "this request requires feature level %s, but the cluster is at level %s;"
-                                  + " the leader is about to raise it, so retry shortly"
+                                + " the leader is about to raise it, so retry shortly"
                         : "this request requires feature level %s, but the cluster is at level %s;"
-                                  + " upgrade the managers %s",
+                                + " upgrade the managers %s",
                 required,
                 cluster.level(),
                 String.join(", ", outdatedManagers));
@@ -42,7 +42,8 @@ final class FeatureLevelHandler {
     }
 
     /** Returns a rejection if a manager does not support the cluster's feature level, otherwise null. */
-    static @Nullable CommandHandlerResult validate(StateTransaction tx, Object subject, @Nullable ManagerEndpoints services) {
+    static @Nullable CommandHandlerResult validate(
+            StateTransaction tx, Object subject, @Nullable ManagerEndpoints services) {
         Cluster cluster = tx.cluster;
         if (cluster == null || services == null || services.maxFeatureLevel() >= cluster.level()) {
             return null;

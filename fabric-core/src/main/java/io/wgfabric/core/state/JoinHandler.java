@@ -34,7 +34,8 @@ final class JoinHandler {
         }
         Token token = command.token() == null ? null : tx.tokens.get(command.token());
         List<Address> addresses = new ArrayList<>();
-        CommandHandlerResult allocationFailure = allocateAddresses(tx, command.node(), command.name(), token, addresses);
+        CommandHandlerResult allocationFailure =
+                allocateAddresses(tx, command.node(), command.name(), token, addresses);
         if (allocationFailure != null) {
             return allocationFailure;
         }
@@ -140,7 +141,8 @@ final class JoinHandler {
     /** Returns a rejection if the ID, name or keys are unavailable or the node limit is reached, otherwise null. */
     static @Nullable CommandHandlerResult validate(StateTransaction tx, NodeId node, NodeName name, NodeKeys keys) {
         if (tx.nodes().containsKey(node)) {
-            return CommandHandlerResult.rejected(node, Reason.NODE_EXISTS, "this node is already a member of the cluster");
+            return CommandHandlerResult.rejected(
+                    node, Reason.NODE_EXISTS, "this node is already a member of the cluster");
         }
         CommandHandlerResult nameRejection = NodeHandler.validateName(tx, node, name);
         if (nameRejection != null) {

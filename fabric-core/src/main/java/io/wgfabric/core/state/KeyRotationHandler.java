@@ -4,8 +4,8 @@ import io.wgfabric.api.Command.RotateNodeKey;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.api.node.KeyRotation.Phase;
 import io.wgfabric.api.node.KeyRotation;
+import io.wgfabric.api.node.KeyRotation.Phase;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
 import io.wgfabric.core.state.InternalCommand.PublishKey;
@@ -168,9 +168,7 @@ final class KeyRotationHandler {
                 ? Message.of("node %s is not rotating its keys; expected phase %s", node.name(), expectedPhase)
                 : Message.of(
                         "node %s is in rotation phase %s; cannot end phase %s",
-                        node.name(),
-                        rotation.phase(),
-                        expectedPhase);
+                        node.name(), rotation.phase(), expectedPhase);
         return CommandHandlerResult.rejected(node.id(), Reason.ROTATION_WRONG_PHASE, message);
     }
 }

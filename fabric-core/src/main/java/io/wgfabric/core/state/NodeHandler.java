@@ -22,7 +22,8 @@ final class NodeHandler {
     private NodeHandler() {}
 
     static CommandHandlerResult nodeNotFound(NodeId node) {
-        return CommandHandlerResult.rejected(node, Reason.NODE_UNKNOWN, "node %s not found; see 'fabric node list'", node);
+        return CommandHandlerResult.rejected(
+                node, Reason.NODE_UNKNOWN, "node %s not found; see 'fabric node list'", node);
     }
 
     static CommandHandlerResult update(StateTransaction tx, UpdateNode command) {
@@ -41,7 +42,8 @@ final class NodeHandler {
             return levelRejection;
         }
         tx.updateNode(node.withEndpoints(command.endpoints(), command.services()));
-        return CommandHandlerResult.accepted(node.id(), "endpoints %s", command.endpoints().addresses());
+        return CommandHandlerResult.accepted(
+                node.id(), "endpoints %s", command.endpoints().addresses());
     }
 
     static CommandHandlerResult remove(StateTransaction tx, RemoveNode command) {
@@ -137,7 +139,8 @@ final class NodeHandler {
                     node, Reason.INVALID, "the name %s has the format of a node ID; choose another", name);
         }
         if (name.equals(GatewaySettings.RESERVED_NAME) && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
-            return CommandHandlerResult.rejected(node, Reason.NAME_TAKEN, "the name %s is reserved; choose another", name);
+            return CommandHandlerResult.rejected(
+                    node, Reason.NAME_TAKEN, "the name %s is reserved; choose another", name);
         }
         if (DnsHandler.hasRecord(tx, name)) {
             return CommandHandlerResult.rejected(

@@ -49,7 +49,11 @@ final class OperatorHandler {
         }
         tx.operators = tx.operators.plus(operator.id(), operator);
         tx.events.add(new Event.OperatorCreated(operator.id()));
-        return CommandHandlerResult.accepted(operator.id(), "name %s, role %s", operator.name(), operator.access().text());
+        return CommandHandlerResult.accepted(
+                operator.id(),
+                "name %s, role %s",
+                operator.name(),
+                operator.access().text());
     }
 
     static CommandHandlerResult setProvider(StateTransaction tx, Command.SetIdentityProvider command) {
@@ -84,6 +88,10 @@ final class OperatorHandler {
         }
         tx.operators = tx.operators.minus(operator.id());
         tx.events.add(new Event.OperatorRevoked(operator.id()));
-        return CommandHandlerResult.accepted(operator.id(), "name %s, role %s", operator.name(), operator.access().text());
+        return CommandHandlerResult.accepted(
+                operator.id(),
+                "name %s, role %s",
+                operator.name(),
+                operator.access().text());
     }
 }

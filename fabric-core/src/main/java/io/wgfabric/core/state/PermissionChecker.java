@@ -104,7 +104,10 @@ final class PermissionChecker {
     static CommandHandlerResult recordRejection(StateTransaction tx, InternalCommand.RecordRefusal command) {
         tx.events.add(new Event.RefusalRecorded());
         return CommandHandlerResult.accepted(
-                command.subject(), "rejected %s times: %s", command.count(), command.reason().slug());
+                command.subject(),
+                "rejected %s times: %s",
+                command.count(),
+                command.reason().slug());
     }
 
     private static boolean admitsManager(StateTransaction tx, Command command) {

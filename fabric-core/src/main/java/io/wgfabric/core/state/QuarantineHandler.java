@@ -137,7 +137,8 @@ final class QuarantineHandler {
                     command.until());
         }
         activate(tx, node, tx.render(EXPIRED_CAUSE));
-        return CommandHandlerResult.accepted(node.id(), "quarantined for: %s", node.status().cause());
+        return CommandHandlerResult.accepted(
+                node.id(), "quarantined for: %s", node.status().cause());
     }
 
     /** Returns whether the node's status records an expired quarantine, in the wording of any feature level. */

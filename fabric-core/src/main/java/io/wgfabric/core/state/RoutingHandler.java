@@ -268,10 +268,8 @@ final class RoutingHandler {
                 .map(route -> Message.of(
                         "%s overlaps with %s behind %s;"
                                 + " approve it with --standby if both lead to the same hosts, otherwise renumber"
-                                          + " one site",
-                        network,
-                        route,
-                        other.name()))
+                                + " one site",
+                        network, route, other.name()))
                 .orElse(null);
     }
 

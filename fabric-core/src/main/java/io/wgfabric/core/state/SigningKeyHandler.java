@@ -69,7 +69,8 @@ public final class SigningKeyHandler {
                     subject, Reason.SEALING_OUTDATED, "the sealing key was rotated concurrently; retry the request");
         }
         if (!hasValidLength(command.secret()) || !hasValidLength(command.publicKey())) {
-            return CommandHandlerResult.rejected(subject, Reason.INVALID, "a key must be 1 to %s bytes long", MAX_BYTES);
+            return CommandHandlerResult.rejected(
+                    subject, Reason.INVALID, "a key must be 1 to %s bytes long", MAX_BYTES);
         }
         boolean isCa = command.key() == SigningKeyType.AUTHORITY;
         Bytes cross = command.cross();

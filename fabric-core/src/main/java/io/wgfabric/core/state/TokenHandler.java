@@ -37,7 +37,8 @@ final class TokenHandler {
                 : command.notBefore().truncatedTo(ChronoUnit.SECONDS);
         Instant expires = notBefore.plus(command.ttl());
         if (!expires.isAfter(tx.time)) {
-            return CommandHandlerResult.rejected(command.token(), Reason.INVALID, "the token's expiry time is in the past");
+            return CommandHandlerResult.rejected(
+                    command.token(), Reason.INVALID, "the token's expiry time is in the past");
         }
         if (tx.tokens.containsKey(command.token())) {
             return CommandHandlerResult.rejected(
@@ -132,8 +133,7 @@ final class TokenHandler {
                         || grace.compareTo(Limits.MAX_EPHEMERAL_GRACE) > 0)) {
             return Message.of(
                     "a grace period applies only to ephemeral nodes and must be between %s seconds and %s days",
-                    Limits.MIN_EPHEMERAL_GRACE.toSeconds(),
-                    Limits.MAX_EPHEMERAL_GRACE.toDays());
+                    Limits.MIN_EPHEMERAL_GRACE.toSeconds(), Limits.MAX_EPHEMERAL_GRACE.toDays());
         }
         if (command.address() != null && command.uses() != 1) {
             return Message.of("a token with a fixed address must be single-use; use --uses 1");
@@ -209,7 +209,8 @@ final class TokenHandler {
         return switch (token.stateAt(tx.time)) {
             case REVOKED -> CommandHandlerResult.rejected(id, Reason.TOKEN_REVOKED, "token %s was revoked%s", id, hint);
             case EXPIRED ->
-                CommandHandlerResult.rejected(id, Reason.TOKEN_EXPIRED, "token %s expired at %s%s", id, token.expires(), hint);
+                CommandHandlerResult.rejected(
+                        id, Reason.TOKEN_EXPIRED, "token %s expired at %s%s", id, token.expires(), hint);
             case USED_UP ->
                 CommandHandlerResult.rejected(
                         id,

@@ -71,8 +71,8 @@ public final class IdentityStore {
             boolean manager = Files.exists(path.resolve("settings.json"));
             throw new IOException(
                     manager
-                            ? path + " is a manager's data directory; its node directory is "
-                                    + path.resolve("node") + ", which you can manage with 'fabric node'"
+                            ? path + " is a manager's data directory; its node directory is " + path.resolve("node")
+                                    + ", which you can manage with 'fabric node'"
                             : "no joined node found in " + path
                                     + "; join a cluster first, or specify the data directory with --data");
         }

@@ -13,7 +13,8 @@ import java.util.Objects;
  * @param receivedBytes the bytes that the gateway has received from the device
  * @param sentBytes the bytes that the gateway has sent to the device
  */
-public record DeviceTunnelReport(NodeId device, Endpoint endpoint, long handshakeMillis, long receivedBytes, long sentBytes) {
+public record DeviceTunnelReport(
+        NodeId device, Endpoint endpoint, long handshakeMillis, long receivedBytes, long sentBytes) {
     public DeviceTunnelReport {
         Objects.requireNonNull(device);
         Objects.requireNonNull(endpoint);

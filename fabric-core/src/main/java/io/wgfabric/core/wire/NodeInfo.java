@@ -51,7 +51,6 @@ public record NodeInfo(
         heard = heard == null || heard.applied() == null ? null : heard;
     }
 
-
     /**
      * A node's status, with its start time and cause.
      *

@@ -145,7 +145,8 @@ class GoldenFormatTest {
     void commandFingerprintIsStable() {
         assertEquals(
                 "674be5894f238083353e145e7640dacf9c6f7f9f6a3756ff1d94837cc9ae68ca",
-                StateCodec.fingerprint(GoldenFileFixtures.envelope(value(GoldenFileFixtures.commands(), "revoke-token-1")))
+                StateCodec.fingerprint(
+                                GoldenFileFixtures.envelope(value(GoldenFileFixtures.commands(), "revoke-token-1")))
                         .hex());
     }
 

@@ -38,15 +38,18 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests that the agent's record codec produces the same JSON as Jackson data binding, without using it. */
 class JsonRecordCodecTest {
-    private static final CaCertificate CA = new CaCertificate(2, GoldenFileFixtures.bytes(9, 1), GoldenFileFixtures.bytes(9, 2));
+    private static final CaCertificate CA =
+            new CaCertificate(2, GoldenFileFixtures.bytes(9, 1), GoldenFileFixtures.bytes(9, 2));
 
     static Stream<Object> values() {
         List<Object> values = new ArrayList<>();
         values.addAll(GoldenFileFixtures.netmaps().values());
         values.addAll(GoldenFileFixtures.deltas().values());
-        GoldenSnapshotStates.all().values().forEach(state -> values.addAll(state.nodes().values()));
-        PresharedKeyRequest.PeerPair pair =
-                new PresharedKeyRequest.PeerPair(1, GoldenFileFixtures.key(1), GoldenFileFixtures.NODE, GoldenFileFixtures.key(2));
+        GoldenSnapshotStates.all()
+                .values()
+                .forEach(state -> values.addAll(state.nodes().values()));
+        PresharedKeyRequest.PeerPair pair = new PresharedKeyRequest.PeerPair(
+                1, GoldenFileFixtures.key(1), GoldenFileFixtures.NODE, GoldenFileFixtures.key(2));
         values.add(new JoinRequest(
                 new RequestId("r-1"),
                 "a \"token\" \\ of ä, \u0001 and \n",
@@ -74,8 +77,8 @@ class JsonRecordCodecTest {
         values.add(new CertificateRequest(GoldenFileFixtures.bytes(5, 5)));
         values.add(new CertificateResponse(GoldenFileFixtures.bytes(5, 6), List.of(CA)));
         values.add(new PresharedKeyRequest(List.of(pair)));
-        values.add(
-                new PresharedKeyResponse(List.of(new PresharedKeyResponse.IssuedKey(pair, GoldenFileFixtures.bytes(32, 7)))));
+        values.add(new PresharedKeyResponse(
+                List.of(new PresharedKeyResponse.IssuedKey(pair, GoldenFileFixtures.bytes(32, 7)))));
         values.add(new StateVersion(2, new Revision(3)));
         return values.stream();
     }
@@ -84,7 +87,8 @@ class JsonRecordCodecTest {
     @MethodSource("values")
     void recordEncodingMatchesDataBinding(Object value) {
         assertNotNull(
-                JsonTypeAdapter.of(value.getClass()), "type has no adapter, so an agent would load Jackson data binding");
+                JsonTypeAdapter.of(value.getClass()),
+                "type has no adapter, so an agent would load Jackson data binding");
         byte[] json = Json.mapper().writeValueAsBytes(value);
         assertEquals(text(json), text(JsonRecordCodec.write(value)));
         assertEquals(value, JsonRecordCodec.read(json, value.getClass()));
@@ -148,7 +152,8 @@ class JsonRecordCodecTest {
         Map<String, String> map = Map.of("a", "b");
         assertEquals("{\"a\":\"b\"}", text(JsonRecordCodec.write(map)));
         assertEquals(
-                "b", JsonRecordCodec.read("{\"a\":\"b\"}", JsonNode.class).path("a").asString());
+                "b",
+                JsonRecordCodec.read("{\"a\":\"b\"}", JsonNode.class).path("a").asString());
     }
 
     @Test

@@ -38,7 +38,8 @@ class SecretEncryptionTest {
         ManagerEncryptionKey key = ManagerEncryptionKey.generate();
         Bytes wrapped = ManagerEncryptionKey.wrap(key.publicKey(), "for m1", SECRET);
 
-        assertThrows(CryptoException.class, () -> ManagerEncryptionKey.generate().unwrap("for m1", wrapped));
+        assertThrows(
+                CryptoException.class, () -> ManagerEncryptionKey.generate().unwrap("for m1", wrapped));
         assertThrows(CryptoException.class, () -> key.unwrap("for m2", wrapped));
         byte[] bytes = wrapped.toArray();
         for (int i = 0; i < bytes.length; i++) {

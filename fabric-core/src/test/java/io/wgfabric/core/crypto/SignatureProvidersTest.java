@@ -54,7 +54,10 @@ class SignatureProvidersTest {
     }
 
     @ParameterizedTest
-    @CsvSource({SignatureProviders.ED25519 + "," + SignatureProviders.ECDSA, SignatureProviders.ECDSA + "," + SignatureProviders.ED25519})
+    @CsvSource({
+        SignatureProviders.ED25519 + "," + SignatureProviders.ECDSA,
+        SignatureProviders.ECDSA + "," + SignatureProviders.ED25519
+    })
     void rejectsKeyOfWrongAlgorithm(String algorithm, String keyAlgorithm) throws GeneralSecurityException {
         KeyPair keys = keys(keyAlgorithm);
         Signature signature = Signature.getInstance(algorithm, SignatureProviders.provider(algorithm));
@@ -69,9 +72,11 @@ class SignatureProvidersTest {
         SignatureProviders.ed25519(0);
 
         assertEquals(
-                "SunEC", Signature.getInstance(SignatureProviders.ED25519).getProvider().getName());
+                "SunEC",
+                Signature.getInstance(SignatureProviders.ED25519).getProvider().getName());
         assertEquals(
-                "SunEC", Signature.getInstance(SignatureProviders.ECDSA).getProvider().getName());
+                "SunEC",
+                Signature.getInstance(SignatureProviders.ECDSA).getProvider().getName());
     }
 
     private static KeyPair keys(String algorithm) throws GeneralSecurityException {

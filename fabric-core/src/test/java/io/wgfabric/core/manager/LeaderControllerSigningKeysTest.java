@@ -33,7 +33,8 @@ class LeaderControllerSigningKeysTest {
     private final InstantSource clock = () -> now;
     private final InProcessLog log = new InProcessLog();
     private final ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
-    private final LeaderController controller = new LeaderController(fabric, log, new NodePresenceTracker(clock), clock);
+    private final LeaderController controller =
+            new LeaderController(fabric, log, new NodePresenceTracker(clock), clock);
     private int requests;
 
     private void submit(Command command) {

@@ -36,7 +36,8 @@ class LeaderControllerVoterSyncTest {
     private final List<String> changes = new ArrayList<>();
     private final Set<String> voters = new TreeSet<>(Set.of(M1, M2, M3));
     private final Set<String> connected = new TreeSet<>(voters);
-    private final LeaderController controller = new LeaderController(fabric, log(), new NodePresenceTracker(CLOCK), CLOCK);
+    private final LeaderController controller =
+            new LeaderController(fabric, log(), new NodePresenceTracker(CLOCK), CLOCK);
     private int requests;
 
     /** Returns a stub leader log that reports the voters and records membership changes. */

@@ -53,7 +53,8 @@ class LegacyMessagesTest {
 
     @Test
     void tableIsFrozen() {
-        String legacyText = String.join("\n", LegacyMessages.TEMPLATES.values().stream().sorted().toList());
+        String legacyText = String.join(
+                "\n", LegacyMessages.TEMPLATES.values().stream().sorted().toList());
         assertEquals(
                 "ce1c13f35ec884f08efb82195d37125b2b8d9185fa2d68310c5f33db84432a6d",
                 Bytes.sha256(legacyText.getBytes(ISO_8859_1)).toString());
@@ -65,7 +66,8 @@ class LegacyMessagesTest {
         for (JavaClass type : new ClassFileImporter()
                 .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
                 .importPackages("io.wgfabric.core.state", "io.wgfabric.api")) {
-            try (InputStream in = type.getSource().orElseThrow().getUri().toURL().openStream()) {
+            try (InputStream in =
+                    type.getSource().orElseThrow().getUri().toURL().openStream()) {
                 classFiles.append(new String(in.readAllBytes(), ISO_8859_1));
             }
         }

@@ -36,7 +36,10 @@ final class PeerConnection extends ChannelDuplexHandler {
     private boolean wasOpen;
 
     PeerConnection(
-            RaftConnectionManager manager, Channel channel, PeerAddressResolver.@Nullable DialTarget dialTarget, long now) {
+            RaftConnectionManager manager,
+            Channel channel,
+            PeerAddressResolver.@Nullable DialTarget dialTarget,
+            long now) {
         this.manager = manager;
         this.channel = channel;
         this.dialTarget = dialTarget;

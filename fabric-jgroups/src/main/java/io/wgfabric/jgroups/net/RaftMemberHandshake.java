@@ -19,7 +19,8 @@ import java.net.InetSocketAddress;
  * @param host the IP address on which the sender listens
  * @param port the TCP port on which the sender listens
  */
-public record RaftMemberHandshake(String group, String member, long incarnation, long bootstrapId, String host, int port) {
+public record RaftMemberHandshake(
+        String group, String member, long incarnation, long bootstrapId, String host, int port) {
     private static final int VERSION = 1;
 
     RaftMemberHandshake withBootstrapId(long id) {
@@ -59,7 +60,8 @@ public record RaftMemberHandshake(String group, String member, long incarnation,
             if (version != VERSION) {
                 throw new IOException("unsupported manager protocol version " + version + "; expected " + VERSION);
             }
-            return new RaftMemberHandshake(in.readUTF(), in.readUTF(), in.readLong(), in.readLong(), in.readUTF(), in.readInt());
+            return new RaftMemberHandshake(
+                    in.readUTF(), in.readUTF(), in.readLong(), in.readLong(), in.readUTF(), in.readInt());
         }
     }
 }

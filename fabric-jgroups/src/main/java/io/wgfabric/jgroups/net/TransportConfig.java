@@ -34,6 +34,7 @@ public record TransportConfig(
     /** Returns the first handshake message of a member, which does not yet include its cluster's random ID. */
     public RaftMemberHandshake handshake(String group, String member, long incarnation) {
         InetSocketAddress address = advertised == null ? bind : advertised;
-        return new RaftMemberHandshake(group, member, incarnation, 0, address.getAddress().getHostAddress(), address.getPort());
+        return new RaftMemberHandshake(
+                group, member, incarnation, 0, address.getAddress().getHostAddress(), address.getPort());
     }
 }

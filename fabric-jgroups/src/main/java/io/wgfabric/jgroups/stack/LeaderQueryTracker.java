@@ -70,7 +70,8 @@ final class LeaderQueryTracker {
                     Outcome.NOT_APPLIED, "too many pending reads (limit " + maxPending + "); retry later");
         }
         long now = nanoClock.getAsLong();
-        PendingLeaderQuery query = new PendingLeaderQuery(requestIds.incrementAndGet(), kind, member, now + timeout.toNanos());
+        PendingLeaderQuery query =
+                new PendingLeaderQuery(requestIds.incrementAndGet(), kind, member, now + timeout.toNanos());
         pending.put(query.requestId, query);
         send(query, now);
         return query;
@@ -86,7 +87,8 @@ final class LeaderQueryTracker {
             query.nextAttemptNanos = now;
             return;
         }
-        query.nextAttemptNanos = now + (query.kind == PendingLeaderQuery.Kind.READ ? READ_RETRY_NANOS : CHANGE_RETRY_NANOS);
+        query.nextAttemptNanos =
+                now + (query.kind == PendingLeaderQuery.Kind.READ ? READ_RETRY_NANOS : CHANGE_RETRY_NANOS);
         RaftFrame.QueryRequest request = new RaftFrame.QueryRequest(query.requestId, query.kind, query.member);
         boolean sent = to.equals(self) ? handleRequest(self, request) : network.send(to, request);
         if (sent) {

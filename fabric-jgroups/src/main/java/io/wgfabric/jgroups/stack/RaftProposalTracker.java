@@ -130,7 +130,8 @@ public final class RaftProposalTracker {
         this.callbackExecutor = callbackExecutor;
         this.nanoClock = nanoClock;
         this.noLeaderMessage = noLeaderMessage;
-        this.queries = new LeaderQueryTracker(self, initialId, maxPending, network, mailbox, callbackExecutor, nanoClock);
+        this.queries =
+                new LeaderQueryTracker(self, initialId, maxPending, network, mailbox, callbackExecutor, nanoClock);
     }
 
     public CompletableFuture<byte[]> append(byte[] command, Duration timeout) {

@@ -15,7 +15,8 @@ class RaftMemberHandshakeTest {
      */
     @Test
     void encodingMatchesGoldenFile() throws Exception {
-        RaftMemberHandshake handshake = new RaftMemberHandshake("c-1.2", "m1", 0x0102030405060708L, -2, "10.0.0.1", 7800);
+        RaftMemberHandshake handshake =
+                new RaftMemberHandshake("c-1.2", "m1", 0x0102030405060708L, -2, "10.0.0.1", 7800);
         assertEquals(handshake, RaftMemberHandshake.decode(handshake.encode()));
         GoldenFiles.check("connection/Greeting", handshake, handshake.encode());
     }

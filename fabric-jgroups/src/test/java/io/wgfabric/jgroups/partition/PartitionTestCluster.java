@@ -271,7 +271,8 @@ final class PartitionTestCluster implements AutoCloseable {
                 .mapToLong(entry -> entry.getValue().longestOutage(from, to))
                 .max()
                 .orElse(duration.toNanos());
-        NetworkPartitionResult result = new NetworkPartitionResult(members.size(), links, duration, Duration.ofNanos(outage), limit);
+        NetworkPartitionResult result =
+                new NetworkPartitionResult(members.size(), links, duration, Duration.ofNanos(outage), limit);
         System.out.println(result);
         return result;
     }

@@ -41,12 +41,12 @@ class SilentPartitionTest {
     @Test
     void isolatedMemberDoesNotBlockWritesAndRejoins(@TempDir Path directory) throws Exception {
         try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, 3)) {
-            NetworkPartitionResult follower =
-                    cluster.partition(NetworkLink.allOf(NetworkPartitionResult.FOLLOWER, 3), PARTITION_DURATION, MAX_OUTAGE);
+            NetworkPartitionResult follower = cluster.partition(
+                    NetworkLink.allOf(NetworkPartitionResult.FOLLOWER, 3), PARTITION_DURATION, MAX_OUTAGE);
             Duration recoveryTime = cluster.heal();
             // The remaining two members now depend on the links that were just restored.
-            NetworkPartitionResult leader =
-                    cluster.partition(NetworkLink.allOf(NetworkPartitionResult.LEADER, 3), PARTITION_DURATION, MAX_OUTAGE);
+            NetworkPartitionResult leader = cluster.partition(
+                    NetworkLink.allOf(NetworkPartitionResult.LEADER, 3), PARTITION_DURATION, MAX_OUTAGE);
             assertPassed(follower, leader);
             assertTrue(
                     recoveryTime.compareTo(MAX_OUTAGE) < 0,

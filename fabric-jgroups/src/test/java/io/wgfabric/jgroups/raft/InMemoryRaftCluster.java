@@ -79,8 +79,8 @@ final class InMemoryRaftCluster {
         }
         RaftEntry initialConfiguration = RaftEntry.configuration(1, 1, VoterConfiguration.of(voters));
         for (String id : voters) {
-            PersistentRaftState state =
-                    new PersistentRaftState(1, null, false, SnapshotMeta.NONE, 0, 0, 0, List.of(initialConfiguration), 1);
+            PersistentRaftState state = new PersistentRaftState(
+                    1, null, false, SnapshotMeta.NONE, 0, 0, 0, List.of(initialConfiguration), 1);
             nodes.put(id, new SimulatedNode(new RaftCore(id, settings, random::nextLong, state)));
         }
     }

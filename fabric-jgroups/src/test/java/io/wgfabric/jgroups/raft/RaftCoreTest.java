@@ -310,7 +310,8 @@ class RaftCoreTest {
     void usesSnapshotConfigurationForQuorumAfterRestart() {
         // The cluster grew from one to three voters and took a snapshot. Restarted alone, the first member must not
         // elect itself.
-        RaftCore core = core(new PersistentRaftState(3, null, false, new SnapshotMeta(9, 3, ABC), 1, 9, 3, List.of(), 9));
+        RaftCore core =
+                core(new PersistentRaftState(3, null, false, new SnapshotMeta(9, 3, ABC), 1, 9, 3, List.of(), 9));
         step(core);
         now += 10 * SETTINGS.electionMillis();
         step(core);

@@ -77,7 +77,8 @@ final class FabricRaftScenarioMember implements RaftScenarioMember {
     private int crashAt = -1;
     private @Nullable Runnable beforeAppend;
 
-    FabricRaftScenarioMember(String id, Path directory, List<String> voters, RaftScenarioCluster cluster) throws IOException {
+    FabricRaftScenarioMember(String id, Path directory, List<String> voters, RaftScenarioCluster cluster)
+            throws IOException {
         this.id = id;
         this.directory = directory;
         this.cluster = cluster;

@@ -70,7 +70,8 @@ final class JGroupsRaftScenarioMember implements RaftScenarioMember {
     private int crashAt = -1;
     private @Nullable Runnable beforeAppend;
 
-    JGroupsRaftScenarioMember(String id, Path directory, List<String> voters, RaftScenarioCluster cluster) throws Exception {
+    JGroupsRaftScenarioMember(String id, Path directory, List<String> voters, RaftScenarioCluster cluster)
+            throws Exception {
         this.id = id;
         this.cluster = cluster;
         this.machine = new RecordingStateMachine(id, cluster.checker());

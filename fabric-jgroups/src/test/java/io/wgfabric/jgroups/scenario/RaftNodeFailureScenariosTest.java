@@ -110,8 +110,8 @@ class RaftNodeFailureScenariosTest {
     void s20_forwardedCommandsCompleteAtMostOnceAfterLeaderCrash(@TempDir Path directory) throws Exception {
         RecordingReplica replicaOfB = new RecordingReplica();
         RecordingReplica replicaOfC = new RecordingReplica();
-        try (RaftMemberProcess a =
-                        RaftMemberProcess.start(cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
+        try (RaftMemberProcess a = RaftMemberProcess.start(
+                        cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
                 JGroupsLog b = startMember("b", directory, replicaOfB);
                 JGroupsLog c = startMember("c", directory, replicaOfC)) {
             awaitLeader(b, "a");

@@ -28,7 +28,8 @@ final class RaftScenarioCluster implements AutoCloseable {
          *
          * @param voters the current voters, for a new member; a list of only its own ID bootstraps a cluster
          */
-        RaftScenarioMember start(String id, Path directory, List<String> voters, RaftScenarioCluster cluster) throws Exception;
+        RaftScenarioMember start(String id, Path directory, List<String> voters, RaftScenarioCluster cluster)
+                throws Exception;
     }
 
     static final long TIMEOUT_MILLIS = 5000;

@@ -87,7 +87,8 @@ class UpstreamRaftViolationsTest {
         });
     }
 
-    private static InvariantViolationError runScenario(RaftScenarioTestBase instance, Method scenario) throws Throwable {
+    private static InvariantViolationError runScenario(RaftScenarioTestBase instance, Method scenario)
+            throws Throwable {
         PrintStream err = System.err;
         System.setErr(new PrintStream(
                 OutputStream.nullOutputStream())); // jgroups-raft prints the exceptions that it swallows

@@ -230,7 +230,8 @@ class RaftProposalTrackerTest {
             assertSame(Outcome.NOT_APPLIED, failure(rejected).outcome());
         }
         assertEquals("no quorum", failure(proposals.append(COMMAND, TIMEOUT)).getMessage());
-        assertTrue(failure(proposals.query(PendingLeaderQuery.Kind.READ, "", TIMEOUT)).isNoQuorum());
+        assertTrue(failure(proposals.query(PendingLeaderQuery.Kind.READ, "", TIMEOUT))
+                .isNoQuorum());
         setLeader(3, "a");
         assertFalse(
                 proposals.append(COMMAND, TIMEOUT).isDone(), "requests must be accepted once there is a leader again");
@@ -256,7 +257,8 @@ class RaftProposalTrackerTest {
     void sentWritesStayPendingUntilTimeoutAfterQuorumLoss() {
         setLeader(3, "a");
         CompletableFuture<byte[]> command = proposals.append(COMMAND, Duration.ofSeconds(8));
-        CompletableFuture<Void> change = proposals.query(PendingLeaderQuery.Kind.REMOVE_VOTER, "d", Duration.ofSeconds(8));
+        CompletableFuture<Void> change =
+                proposals.query(PendingLeaderQuery.Kind.REMOVE_VOTER, "d", Duration.ofSeconds(8));
         CompletableFuture<Void> read = proposals.query(PendingLeaderQuery.Kind.READ, "", Duration.ofSeconds(8));
         setLeader(4, null);
         advance(0);
@@ -332,7 +334,8 @@ class RaftProposalTrackerTest {
                 Outcome.NOT_APPLIED, failure(proposals.append(COMMAND, TIMEOUT)).outcome());
         assertSame(
                 Outcome.NOT_APPLIED,
-                failure(proposals.query(PendingLeaderQuery.Kind.READ, "", TIMEOUT)).outcome());
+                failure(proposals.query(PendingLeaderQuery.Kind.READ, "", TIMEOUT))
+                        .outcome());
     }
 
     @Test

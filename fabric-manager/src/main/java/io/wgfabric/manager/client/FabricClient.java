@@ -170,7 +170,11 @@ public final class FabricClient {
 
     /** Quarantines a node for a duration or, if that is null, until it is released. */
     public Response<NodeInfo> quarantineNode(String node, String reason, @Nullable Duration duration) {
-        return call("POST", nodePath(node) + "/quarantine", new QuarantineRequest(reason, seconds(duration)), NodeInfo.class);
+        return call(
+                "POST",
+                nodePath(node) + "/quarantine",
+                new QuarantineRequest(reason, seconds(duration)),
+                NodeInfo.class);
     }
 
     /** Releases a node from quarantine. */
@@ -217,7 +221,8 @@ public final class FabricClient {
 
     /** Lists the nodes that are devices, ordered by ID. */
     public Response<List<NodeInfo>> listDevices() {
-        return listNodes().select(nodes -> nodes.asArray().removeIf(node -> !node.has("device")), listOf(NodeInfo.class));
+        return listNodes()
+                .select(nodes -> nodes.asArray().removeIf(node -> !node.has("device")), listOf(NodeInfo.class));
     }
 
     /** Adds a device. Its configuration is returned only once. */
@@ -308,7 +313,8 @@ public final class FabricClient {
 
     /** Lists the recent versions of the access policy, with the active one last. */
     public Response<List<PolicyVersionInfo>> listPolicyVersions() {
-        return get("/v1/policy/versions", JsonNode.class).select(body -> body.path("versions"), listOf(PolicyVersionInfo.class));
+        return get("/v1/policy/versions", JsonNode.class)
+                .select(body -> body.path("versions"), listOf(PolicyVersionInfo.class));
     }
 
     /** Returns the DNS domain, names and upstreams. */
@@ -364,8 +370,10 @@ public final class FabricClient {
     /** Creates an operator. The secret is generated locally, and the managers receive only its hash. Admins only. */
     public Response<NewOperator> createOperator(String name, AccessLevel access) {
         OperatorCredential credential = OperatorCredential.generate();
-        CreateOperatorRequest request = new CreateOperatorRequest(credential.id(), name, access.text(), credential.hash());
-        return call("POST", "/v1/operators", request, JsonNode.class).select(body -> body, body -> NewOperator.of(decode(body, CreateOperatorResponse.class), credential));
+        CreateOperatorRequest request =
+                new CreateOperatorRequest(credential.id(), name, access.text(), credential.hash());
+        return call("POST", "/v1/operators", request, JsonNode.class)
+                .select(body -> body, body -> NewOperator.of(decode(body, CreateOperatorResponse.class), credential));
     }
 
     /** Lists the operators, ordered by ID. */
@@ -471,7 +479,8 @@ public final class FabricClient {
             if (!page.path("next").isString()) {
                 return new Response<>(items, stale, listOf(itemType));
             }
-            query = (path.contains("?") ? "&after=" : "?after=") + encode(page.path("next").asString());
+            query = (path.contains("?") ? "&after=" : "?after=")
+                    + encode(page.path("next").asString());
         }
     }
 
@@ -479,12 +488,15 @@ public final class FabricClient {
         JsonNode response;
         try {
             String text = client.call(method, path, body, String.class);
-            response = text.isEmpty() ? JsonNodeFactory.instance.objectNode() : Json.mapper().readTree(text);
+            response = text.isEmpty()
+                    ? JsonNodeFactory.instance.objectNode()
+                    : Json.mapper().readTree(text);
         } catch (ControlException e) {
-            String message = e.status() == ControlException.UNREACHABLE && e.slug().equals("unreachable")
-                    ? "cannot reach any manager at " + String.join(", ", client.managers())
-                            + "; check that they are running and reachable from this host"
-                    : String.valueOf(e.getMessage());
+            String message =
+                    e.status() == ControlException.UNREACHABLE && e.slug().equals("unreachable")
+                            ? "cannot reach any manager at " + String.join(", ", client.managers())
+                                    + "; check that they are running and reachable from this host"
+                            : String.valueOf(e.getMessage());
             throw new FabricClientException(message, e);
         } catch (JacksonException e) {
             throw FabricClientException.unreadable(e);

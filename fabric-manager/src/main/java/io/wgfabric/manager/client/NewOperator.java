@@ -14,8 +14,10 @@ import io.wgfabric.manager.storage.OperatorFile;
  */
 public record NewOperator(OperatorId id, String name, String access, String file) {
     static NewOperator of(CreateOperatorResponse created, OperatorCredential credential) {
-        OperatorFile file = new OperatorFile(created.cluster(), created.managers(), created.authority(), credential.reveal());
-        return new NewOperator(created.id(), created.name(), created.access(), Json.mapper().writeValueAsString(file));
+        OperatorFile file =
+                new OperatorFile(created.cluster(), created.managers(), created.authority(), credential.reveal());
+        return new NewOperator(
+                created.id(), created.name(), created.access(), Json.mapper().writeValueAsString(file));
     }
 
     @Override

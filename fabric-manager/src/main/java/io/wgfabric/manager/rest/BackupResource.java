@@ -3,8 +3,8 @@ package io.wgfabric.manager.rest;
 import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.concurrent.Semaphore;
 
 /** Handles {@code GET /v1/backup}: returns an encrypted copy of the latest quorum-confirmed state. */
@@ -22,7 +22,8 @@ final class BackupResource {
 
     void backup(RestExchange exchange) {
         if (!permit.tryAcquire()) {
-            throw new ProblemDetailsException(503, ProblemType.OVERLOADED, "another backup is in progress; retry later");
+            throw new ProblemDetailsException(
+                    503, ProblemType.OVERLOADED, "another backup is in progress; retry later");
         }
         support.respondWithBytes(exchange, context.fabric().freshState(), this::seal, permit::release);
     }

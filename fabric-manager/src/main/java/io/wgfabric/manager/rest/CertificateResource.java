@@ -4,8 +4,8 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.core.manager.CertificateIssuer;
 import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.manager.rest.routing.ApiCaller;
-import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.security.cert.X509Certificate;
 
 /** REST endpoint at which a member renews its certificate. */

@@ -16,8 +16,8 @@ import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
 import io.wgfabric.manager.devices.DeviceConfigWriter;
 import io.wgfabric.manager.devices.QrImage;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.security.SecureRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -40,7 +40,8 @@ final class DeviceResource {
         respond(
                 exchange,
                 body,
-                key -> context.devices().add(exchange.caller().actor(), RestEndpointHelper.requestId(exchange), body, key));
+                key -> context.devices()
+                        .add(exchange.caller().actor(), RestEndpointHelper.requestId(exchange), body, key));
     }
 
     void join(RestExchange exchange) {
@@ -84,7 +85,8 @@ final class DeviceResource {
         DeviceImportRequest server = RestEndpointHelper.parseBody(exchange, DeviceImportRequest.class);
         support.respondAsync(
                 exchange,
-                context.devices().importServer(exchange.caller().actor(), RestEndpointHelper.requestId(exchange), server),
+                context.devices()
+                        .importServer(exchange.caller().actor(), RestEndpointHelper.requestId(exchange), server),
                 200,
                 gateways -> gateways);
     }

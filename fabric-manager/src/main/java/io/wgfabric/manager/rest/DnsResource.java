@@ -12,8 +12,8 @@ import io.wgfabric.core.wire.ApiRequests.AddDnsRecordRequest;
 import io.wgfabric.core.wire.ApiRequests.SetDomainRequest;
 import io.wgfabric.core.wire.ApiResponses.DnsNameInfo;
 import io.wgfabric.core.wire.ApiResponses.DnsResponse;
-import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +74,10 @@ final class DnsResource {
         submit(
                 exchange,
                 new Command.ChangeDns(
-                        RestEndpointHelper.parseBody(exchange, SetDomainRequest.class).domain(), List.of(), List.of()));
+                        RestEndpointHelper.parseBody(exchange, SetDomainRequest.class)
+                                .domain(),
+                        List.of(),
+                        List.of()));
     }
 
     void setUpstream(RestExchange exchange) {

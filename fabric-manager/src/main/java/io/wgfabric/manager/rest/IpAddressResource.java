@@ -11,8 +11,8 @@ import io.wgfabric.core.wire.AddressInfo;
 import io.wgfabric.core.wire.ApiRequests.AddPoolRequest;
 import io.wgfabric.core.wire.ApiRequests.ReserveAddressRequest;
 import io.wgfabric.core.wire.Page;
-import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
@@ -64,7 +64,8 @@ final class IpAddressResource {
     }
 
     void addPool(RestExchange exchange) {
-        Prefix pool = RestEndpointHelper.parseBody(exchange, AddPoolRequest.class).pool();
+        Prefix pool =
+                RestEndpointHelper.parseBody(exchange, AddPoolRequest.class).pool();
         if (pool == null) {
             throw RestEndpointHelper.invalid("field 'pool' must be a prefix such as 10.81.0.0/16");
         }
@@ -83,7 +84,8 @@ final class IpAddressResource {
         Address address = body.address();
         NodeName name = body.name();
         if (address == null || name == null) {
-            throw RestEndpointHelper.invalid("fields 'address' and 'name' are required to reserve an address for a node");
+            throw RestEndpointHelper.invalid(
+                    "fields 'address' and 'name' are required to reserve an address for a node");
         }
         submit(exchange, new Command.ReserveAddress(address, name), 201, view -> row(view, address));
     }

@@ -14,8 +14,8 @@ import io.wgfabric.core.TokenIssuer;
 import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.manager.devices.QrImage;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 

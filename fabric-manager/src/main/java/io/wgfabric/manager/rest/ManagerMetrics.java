@@ -83,8 +83,7 @@ final class ManagerMetrics implements AutoCloseable {
                 "fabric.audit.rejections.pending",
                 "Number of distinct rejection kinds not yet written to the audit log",
                 c -> c.refusals().pendingCount());
-        FunctionCounter.builder(
-                        "fabric.netmap.drifts", context, c -> c.drift().count())
+        FunctionCounter.builder("fabric.netmap.drifts", context, c -> c.drift().count())
                 .description("Number of times a node's netmap stayed out of date for too long")
                 .register(registry);
         FunctionCounter.builder(

@@ -12,8 +12,8 @@ import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.ApiRequests.MeshSettingsRequest;
 import io.wgfabric.core.wire.ApiRequests.SetPresharedKeysRequest;
 import io.wgfabric.core.wire.ApiResponses.MeshResponse;
-import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.time.Duration;
 
 /** REST endpoints for the cluster-wide mesh settings. */
@@ -45,8 +45,8 @@ final class MeshSettingsResource {
     }
 
     void setPresharedKeys(RestExchange exchange) {
-        boolean enabled =
-                RestEndpointHelper.parseBody(exchange, SetPresharedKeysRequest.class).on();
+        boolean enabled = RestEndpointHelper.parseBody(exchange, SetPresharedKeysRequest.class)
+                .on();
         RequestId requestId = RestEndpointHelper.requestId(exchange);
         support.respondAsync(
                 exchange,

@@ -6,8 +6,8 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.wire.ApiResponses.NodePairReports;
 import io.wgfabric.core.wire.ApiResponses.PairInfo;
-import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.List;
 import java.util.Optional;
 

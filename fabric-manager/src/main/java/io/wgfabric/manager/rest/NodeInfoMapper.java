@@ -102,8 +102,9 @@ final class NodeInfoMapper {
         Instant silentSince = presence.silentSince(node.id());
         return switch (presence.status(node.id())) {
             case ONLINE -> {
-                Instant since =
-                        lastHeartbeat.map(NodePresenceTracker.LastHeartbeat::since).orElse(silentSince);
+                Instant since = lastHeartbeat
+                        .map(NodePresenceTracker.LastHeartbeat::since)
+                        .orElse(silentSince);
                 Optional<String> cloneWarning =
                         context.observedEndpoints().cloneDetector().warningFor(node.id());
                 if (cloneWarning.isPresent()) {

@@ -5,8 +5,8 @@ import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.routing.ApiCaller;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.concurrent.CompletionStage;
 
 /** REST endpoint at which a node joins the cluster. */

@@ -34,8 +34,8 @@ import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.rest.routing.ApiCaller;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
@@ -198,7 +198,8 @@ final class NodeResource {
                     .cloneDetector()
                     .warningFor(member.node().id())
                     .ifPresent(cloneWarning -> {
-                        throw new ProblemDetailsException(409, ProblemType.NODE_IN_TWO_PLACES, "this node " + cloneWarning);
+                        throw new ProblemDetailsException(
+                                409, ProblemType.NODE_IN_TWO_PLACES, "this node " + cloneWarning);
                     });
         }
         update(
@@ -279,8 +280,8 @@ final class NodeResource {
         boolean keepToken = RestEndpointHelper.booleanParam(exchange, "keep-token");
         support.respondNoContent(exchange, resolveId(idOrName).thenCompose(node -> {
             requireQuorumWithout(node);
-            boolean isSelf =
-                    caller instanceof ApiCaller.Member member && member.node().id().equals(node);
+            boolean isSelf = caller instanceof ApiCaller.Member member
+                    && member.node().id().equals(node);
             Command remove = new Command.RemoveNode(
                     node, reason != null && !reason.isBlank() ? reason : isSelf ? "left" : "removed");
             CompletionStage<Void> revocation = isSelf || keepToken

@@ -7,8 +7,8 @@ import io.wgfabric.core.manager.SigningKeyRotation;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.ApiRequests.RetireKeyRequest;
 import io.wgfabric.core.wire.SigningKeyInfo;
-import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.Arrays;
 import java.util.Comparator;
 

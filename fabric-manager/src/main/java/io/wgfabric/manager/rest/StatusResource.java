@@ -29,8 +29,8 @@ import io.wgfabric.core.wire.StatusResponse.ManagerRef;
 import io.wgfabric.core.wire.StatusResponse.RaftInfo;
 import io.wgfabric.manager.rest.routing.ApiCaller;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -86,8 +86,8 @@ final class StatusResource {
         StateDigest digest = exact ? StateDigest.of(view) : digest(view);
         LogStatus log = logStatus();
         Cluster cluster = view.cluster()
-                .orElseThrow(
-                        () -> new ProblemDetailsException(503, ProblemType.UNAVAILABLE, "cluster is not initialized yet"));
+                .orElseThrow(() ->
+                        new ProblemDetailsException(503, ProblemType.UNAVAILABLE, "cluster is not initialized yet"));
         return new StatusResponse(
                 cluster.id(),
                 view.node(context.self())
@@ -264,7 +264,8 @@ final class StatusResource {
      * Returns the audit entries after the given number, or the latest entries. If the log has been truncated, the
      * oldest retained entry supplies only its hash, so that every returned entry can be verified.
      */
-    private static AuditPage audit(RestEndpointHelper.ReadResult read, List<AuditEntry> entries, long after, int limit) {
+    private static AuditPage audit(
+            RestEndpointHelper.ReadResult read, List<AuditEntry> entries, long after, int limit) {
         boolean complete = entries.isEmpty() || entries.get(0).number() == 1;
         List<AuditEntry> visible = complete ? entries : entries.subList(1, entries.size());
         long first = visible.isEmpty() ? 1 : visible.get(0).number();

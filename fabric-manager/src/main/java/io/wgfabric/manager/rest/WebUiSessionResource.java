@@ -17,8 +17,8 @@ import io.wgfabric.manager.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore;
 import io.wgfabric.manager.rest.routing.ApiCaller;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
+import io.wgfabric.manager.rest.routing.RestExchange;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Instant;
@@ -90,7 +90,8 @@ final class WebUiSessionResource {
      * session could renew itself forever.
      */
     private WebUiSessionStore.SessionOwner credentialOwner(RestExchange exchange) {
-        if (exchange.header("Authorization") != null && exchange.caller() instanceof ApiCaller.OperatorUser operatorUser) {
+        if (exchange.header("Authorization") != null
+                && exchange.caller() instanceof ApiCaller.OperatorUser operatorUser) {
             return new OperatorSessionOwner(
                     context.fabric(), operatorUser.operator().id());
         }

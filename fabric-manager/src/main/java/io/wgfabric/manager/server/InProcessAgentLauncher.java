@@ -33,7 +33,8 @@ public final class InProcessAgentLauncher implements AgentLauncher {
 
     @Override
     public RunningAgent start(IdentityStore node, ServerSettings settings) throws IOException {
-        return new AgentHandle(Agent.start(new NodeStore(node), List.of(settings.localAddress().toString())));
+        return new AgentHandle(
+                Agent.start(new NodeStore(node), List.of(settings.localAddress().toString())));
     }
 
     /** Deletes the interfaces and reverts the host configuration that the agent created. */

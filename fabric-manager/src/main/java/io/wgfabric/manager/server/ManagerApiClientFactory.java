@@ -200,7 +200,8 @@ public final class ManagerApiClientFactory {
 
     /** Returns the paths of a manager's files that contain secrets. Some of them may not exist. */
     public static List<Path> secretFiles(Path dataDirectory, ServerSettings settings) {
-        List<Path> files = new ArrayList<>(identityStore(dataDirectory).directory().secretFiles());
+        List<Path> files =
+                new ArrayList<>(identityStore(dataDirectory).directory().secretFiles());
         files.add(DataDirectory.operatorFile(dataDirectory));
         files.add(DataDirectory.sealingKey(dataDirectory, settings));
         return List.copyOf(files);

@@ -64,7 +64,8 @@ final class ManagerRemovalDetector {
                 fabric.clock());
         StateVersion storedVersion;
         try {
-            storedVersion = InProcessAgentLauncher.loadNetmap(directory, fabric.clock()).stateVersion();
+            storedVersion =
+                    InProcessAgentLauncher.loadNetmap(directory, fabric.clock()).stateVersion();
         } catch (CryptoException e) {
             LOGGER.log(Level.WARNING, "Cannot verify the stored netmap: {0}", e.getMessage());
             storedVersion = StateVersion.NONE;

@@ -127,7 +127,8 @@ public final class QuorumRecovery implements AutoCloseable {
         }
     }
 
-    private static OfflineRaftLog openStoppedLog(DataDirectory directory, IdentityStore.Identity identity) throws IOException {
+    private static OfflineRaftLog openStoppedLog(DataDirectory directory, IdentityStore.Identity identity)
+            throws IOException {
         return OfflineRaftLog.open(
                 directory.raftDirectory(),
                 identity.cluster().text(),

@@ -26,8 +26,8 @@ import io.wgfabric.manager.storage.InitCleanupHook;
 import io.wgfabric.manager.storage.SealingKeyFile;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -101,8 +101,8 @@ final class ServerLauncher {
             directory.markKeyFileCreated(keyPath);
             advertised = baseAddresses.withKey(keyFile.managerKey().publicKey());
             NodeStore node = new NodeStore(directory.identityStore());
-            JoinResponse response = JoinClient.join(
-                    node, joinOptions(settings, token, managers, advertised), environment.progress());
+            JoinResponse response =
+                    JoinClient.join(node, joinOptions(settings, token, managers, advertised), environment.progress());
             Bytes sealingKey = response.sealingKey();
             if (sealingKey == null) {
                 throw new ControlException(403, "untrusted", "the join response contains no sealing key");
@@ -116,7 +116,10 @@ final class ServerLauncher {
             directory.saveSettings(settings);
         } catch (ControlException e) {
             // Without a response, the cluster may have admitted this node, so keep the directory for a retry.
-            cleanUp(directory, null, e.hadNoEffect() && !directory.identityStore().hasJoined());
+            cleanUp(
+                    directory,
+                    null,
+                    e.hadNoEffect() && !directory.identityStore().hasJoined());
             throw e;
         } catch (IOException | RuntimeException e) {
             // Once the cluster has admitted this node, the directory holds the only copy of its identity and keys.
@@ -326,8 +329,8 @@ final class ServerLauncher {
         ManagerCertificateRenewer renewer =
                 new ManagerCertificateRenewer(directory.identityStore(), credentials, fabric.clock());
         AtomicBoolean warned = new AtomicBoolean();
-        SealingKeyUpdater sealingKeyUpdater =
-                new SealingKeyUpdater(keyFile, directory.identityStore().identity().node());
+        SealingKeyUpdater sealingKeyUpdater = new SealingKeyUpdater(
+                keyFile, directory.identityStore().identity().node());
         return () -> {
             FabricView view = fabric.view();
             if (view.cluster().isEmpty()) {

@@ -45,7 +45,9 @@ class FabricClientTest {
     @BeforeEach
     void startManager() throws IOException {
         String host = "127.79." + ThreadLocalRandom.current().nextInt(256) + ".1";
-        manager = EmbeddedManager.builder(directory, List.of(host), "0123456789abcdef".repeat(2)).self(host).start();
+        manager = EmbeddedManager.builder(directory, List.of(host), "0123456789abcdef".repeat(2))
+                .self(host)
+                .start();
         server = HttpsServer.create(manager.address(), 0);
         server.setHttpsConfigurator(JdkHttpServerAdapter.tls(manager.tls().context()));
         server.createContext(RequestHandler.API_PREFIX, new JdkHttpServerAdapter(manager.handler()));
@@ -68,7 +70,8 @@ class FabricClientTest {
 
     @Test
     void decodesResponsesWithoutLoss() {
-        Response<CreateTokenResponse> created = client.createToken(CreateTokenRequest.builder().tags("web").build());
+        Response<CreateTokenResponse> created =
+                client.createToken(CreateTokenRequest.builder().tags("web").build());
         assertDecodesAllFields(created);
         assertDecodesAllFields(client.getToken(created.value().row().id().text()));
         Stream.of(client.getStatus(), client.listNodes(), client.listTokens(), client.listPools(), client.getDns())
@@ -78,9 +81,12 @@ class FabricClientTest {
 
     @Test
     void reportsProblemTypes() throws IOException {
-        NewOperator created = client.createOperator("dashboard", AccessLevel.VIEWER).value();
+        NewOperator created =
+                client.createOperator("dashboard", AccessLevel.VIEWER).value();
         FabricClient viewer = FabricClient.open(Files.writeString(directory.resolve("viewer.json"), created.file()));
-        assertEquals(403, assertThrows(FabricClientException.class, viewer::removePolicy).status());
+        assertEquals(
+                403,
+                assertThrows(FabricClientException.class, viewer::removePolicy).status());
 
         client.revokeOperator("dashboard");
         FabricClientException revoked = assertThrows(FabricClientException.class, viewer::listNodes);
@@ -88,7 +94,9 @@ class FabricClientTest {
 
         server.stop(0);
         FabricClient offline = FabricClient.open(directory.resolve("operator.json"));
-        assertEquals("unreachable", assertThrows(FabricClientException.class, offline::getStatus).type());
+        assertEquals(
+                "unreachable",
+                assertThrows(FabricClientException.class, offline::getStatus).type());
     }
 
     @Test
@@ -96,9 +104,12 @@ class FabricClientTest {
         server.createContext("/v1/nodes", FabricClientTest::serveNodesOfNewerManager);
         AtomicInteger staleReads = new AtomicInteger();
 
-        Response<List<NodeInfo>> nodes = client.withStaleListener(staleReads::incrementAndGet).listNodes();
+        Response<List<NodeInfo>> nodes =
+                client.withStaleListener(staleReads::incrementAndGet).listNodes();
 
-        assertEquals(List.of("web-1", "web-2"), nodes.value().stream().map(node -> node.name().text()).toList());
+        assertEquals(
+                List.of("web-1", "web-2"),
+                nodes.value().stream().map(node -> node.name().text()).toList());
         assertNull(nodes.value().get(0).heard());
         assertEquals("eu", nodes.json().at("/1/placement/region").asString());
         assertTrue(nodes.isStale());
@@ -110,7 +121,8 @@ class FabricClientTest {
         byte[] page = """
                 {"items":[{"id":"n-000000000000%1$s","name":"web-%1$s","status":"offline",
                   "statusSince":"2026-03-01T00:00:00Z","placement":{"region":"eu"}}]%2$s}
-                """.formatted(last ? 2 : 1, last ? "" : ",\"next\":\"1\",\"stale\":true").getBytes(StandardCharsets.UTF_8);
+                """.formatted(last ? 2 : 1, last ? "" : ",\"next\":\"1\",\"stale\":true")
+                .getBytes(StandardCharsets.UTF_8);
         try (exchange) {
             exchange.sendResponseHeaders(200, page.length);
             exchange.getResponseBody().write(page);

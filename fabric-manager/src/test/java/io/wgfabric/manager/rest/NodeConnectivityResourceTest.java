@@ -69,7 +69,8 @@ class NodeConnectivityResourceTest {
         TestManager.JoinedNode third = manager.join("third");
         sendHeartbeat(third, List.of());
         manager.clock.freeze();
-        sendHeartbeat(left, List.of(TunnelReport.direct(right.id(), 12L), TunnelReport.relayed(third.id(), right.id())));
+        sendHeartbeat(
+                left, List.of(TunnelReport.direct(right.id(), 12L), TunnelReport.relayed(third.id(), right.id())));
         manager.clock.advance(Duration.ofSeconds(3));
 
         JsonNode items = get("/v1/nodes/left/pairs").path("items");

@@ -145,7 +145,8 @@ class OpenApiContractTest {
                 continue;
             }
             String otherPath = body == null
-                    ? SampleRequests.path(route, ApiCallerFixture.newNode(manager).text(), manager)
+                    ? SampleRequests.path(
+                            route, ApiCallerFixture.newNode(manager).text(), manager)
                     : path;
             TestResponse other = send(caller.client(), route, otherPath, SampleRequests.body(route, manager), key);
             assertEquals("request-id-reused", other.slug(), route + ": " + other.body());

@@ -140,7 +140,9 @@ class WebSessionTest {
     void activeSessionExpiresAfterMaxLifetime() throws Exception {
         String cookie = cookie(signIn(manager.operator));
         Duration step = WebUiSessionStore.IDLE_TIMEOUT.minusSeconds(1);
-        for (Duration elapsed = step; elapsed.compareTo(WebUiSessionStore.MAX_LIFETIME) < 0; elapsed = elapsed.plus(step)) {
+        for (Duration elapsed = step;
+                elapsed.compareTo(WebUiSessionStore.MAX_LIFETIME) < 0;
+                elapsed = elapsed.plus(step)) {
             manager.clock.advance(step);
             assertEquals(200, readStatus(cookie));
         }

@@ -72,8 +72,8 @@ class BackupRestorerTest {
     /** Saves a backup as {@code fabric backup} does, and a separate copy of the sealing key. */
     private Path backup(String manager) throws IOException {
         Path file = root.resolve("backup");
-        try (InputStream in =
-                ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory(manager)).openStream("/v1/backup")) {
+        try (InputStream in = ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory(manager))
+                .openStream("/v1/backup")) {
             Files.write(file, in.readAllBytes());
         }
         Files.copy(cluster.dataDirectory(manager).resolve("sealing.key"), root.resolve("key"));

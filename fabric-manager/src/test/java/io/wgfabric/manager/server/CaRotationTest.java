@@ -123,7 +123,11 @@ class CaRotationTest {
             renewal.renewIfDue();
             return renewal.caGeneration() == 2;
         });
-        assertEquals(2, store.identityStore().trustBundle().generationOf(store.identityStore().certificate()));
+        assertEquals(
+                2,
+                store.identityStore()
+                        .trustBundle()
+                        .generationOf(store.identityStore().certificate()));
         var unused = client.call(
                 "POST",
                 "/v1/heartbeat",
@@ -186,7 +190,10 @@ class CaRotationTest {
             TestPeer latePeer = TestPeer.join(root.resolve("late"), oldToken);
             assertEquals(
                     2,
-                    latePeer.store().identityStore().trustBundle().generationOf(latePeer.store().identityStore().certificate()));
+                    latePeer.store()
+                            .identityStore()
+                            .trustBundle()
+                            .generationOf(latePeer.store().identityStore().certificate()));
             TestPeer newPeer =
                     TestPeer.join(root.resolve("new"), TestCluster.issueToken(managers.get(2), Role.PEER, 1));
             newPeer.acceptNetmap(newPeer.awaitNetmap());
@@ -196,7 +203,8 @@ class CaRotationTest {
                 assertFalse(stalePeer.awaitNetmap(api(manager)).isEmpty());
                 assertTrue(
                         attacker.canAccessApi(manager, overlapBundle) && attacker.canReplicate(manager, overlapBundle));
-                assertTrue(attacker.canAccessApi(manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, overlapBundle));
+                assertTrue(attacker.canAccessApi(
+                        manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, overlapBundle));
             }
             Bytes pinnedCa = OperatorFile.read(file).authority();
             var unused = ManagerApiClientFactory.forOperator(file).call("GET", "/v1/nodes", null, String.class);
@@ -216,13 +224,15 @@ class CaRotationTest {
                 for (FabricServer manager : managers) {
                     peer.acceptNetmap(peer.awaitNetmap(api(manager)));
                 }
-                assertEquals(1, peer.store().identityStore().trustBundle().entries().size());
+                assertEquals(
+                        1, peer.store().identityStore().trustBundle().entries().size());
                 peer.restarted().acceptNetmap(peer.awaitNetmap());
             }
             TrustBundle finalBundle = onlinePeer.store().identityStore().trustBundle();
             for (FabricServer manager : managers) {
                 assertFalse(attacker.canAccessApi(manager, finalBundle) || attacker.canReplicate(manager, finalBundle));
-                assertFalse(attacker.canAccessApi(manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, finalBundle));
+                assertFalse(attacker.canAccessApi(
+                        manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, finalBundle));
                 ControlClient pinnedToOld = NodeClientFactory.of(stalePeer.store(), List.of(api(manager)));
                 assertThrows(ControlException.class, () -> pinnedToOld.call("GET", "/v1/netmap", null, String.class));
             }
@@ -244,7 +254,8 @@ class CaRotationTest {
     private void restore(FabricServer server, Path dataDirectory, TestCluster cluster, String newName)
             throws IOException {
         Path backup = root.resolve(newName + ".backup");
-        try (InputStream in = ManagerApiClientFactory.forDataDirectory(dataDirectory).openStream("/v1/backup")) {
+        try (InputStream in =
+                ManagerApiClientFactory.forDataDirectory(dataDirectory).openStream("/v1/backup")) {
             Files.write(backup, in.readAllBytes());
         }
         Path key = Files.copy(dataDirectory.resolve("sealing.key"), root.resolve(newName + ".key"));
@@ -281,7 +292,8 @@ class CaRotationTest {
             cluster.run("m3");
             for (TestPeer peer : List.of(offlinePeer, onlinePeer)) {
                 assertEquals(3, peer.acceptNetmap(peer.awaitNetmap()).epoch());
-                assertEquals(1, peer.store().identityStore().trustBundle().entries().size());
+                assertEquals(
+                        1, peer.store().identityStore().trustBundle().entries().size());
             }
         }
     }

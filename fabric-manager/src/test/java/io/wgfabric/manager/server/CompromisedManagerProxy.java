@@ -84,7 +84,11 @@ final class CompromisedManagerProxy implements AutoCloseable {
                 identity -> identity.role() == Role.MGMT,
                 InstantSource.system());
         return TlsContexts.context(
-                new ReloadableKeyManager(node.identityStore().tlsKey(), node.identityStore().certificate(), node.identityStore().trustBundle()), trust);
+                new ReloadableKeyManager(
+                        node.identityStore().tlsKey(),
+                        node.identityStore().certificate(),
+                        node.identityStore().trustBundle()),
+                trust);
     }
 
     /** Forwards later requests with this node's certificate instead of the manager's. */

@@ -153,7 +153,11 @@ class CredentialLifecycleTest {
                 .plus(Duration.ofHours(1));
         ServerEnvironment defaults = TestCluster.environment();
         ServerEnvironment futureEnvironment = new ServerEnvironment(
-                TestFrontend.DEFAULT, defaults.logFactory(), defaults.agentLauncher(), futureClock, defaults.progress());
+                TestFrontend.DEFAULT,
+                defaults.logFactory(),
+                defaults.agentLauncher(),
+                futureClock,
+                defaults.progress());
         try (TestCluster cluster = new TestCluster(root)) {
             FabricServer first = cluster.init("m1");
             cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)).close();

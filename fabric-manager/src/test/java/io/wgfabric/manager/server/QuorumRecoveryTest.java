@@ -329,7 +329,8 @@ class QuorumRecoveryTest {
         FabricServer third = cluster.join("m3", token);
         third.close();
         TestPeer.deleteRecursively(cluster.dataDirectory("m3"));
-        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1")).call("DELETE", "/v1/nodes/m3", null, Void.class);
+        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
+                .call("DELETE", "/v1/nodes/m3", null, Void.class);
 
         FabricServer restarted = cluster.join("m3", TestCluster.issueToken(first, Role.MGMT, 1));
 

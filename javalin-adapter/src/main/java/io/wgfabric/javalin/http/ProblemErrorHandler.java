@@ -22,7 +22,8 @@ final class ProblemErrorHandler extends ErrorHandler {
         Object cause = request.getAttribute(ERROR_EXCEPTION);
         // An aborted request is a client error, whichever exception it caused.
         boolean aborted = cause instanceof IOException || cause instanceof TimeoutException;
-        ProblemDetails problem = ProblemDetails.ofHttp(aborted && response.getStatus() >= 500 ? 400 : response.getStatus());
+        ProblemDetails problem =
+                ProblemDetails.ofHttp(aborted && response.getStatus() >= 500 ? 400 : response.getStatus());
         new JettyHandler.JettyExchange(request, response, callback).send(service.reject(problem));
         return true;
     }

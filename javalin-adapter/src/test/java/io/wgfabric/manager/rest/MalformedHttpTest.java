@@ -60,7 +60,8 @@ class MalformedHttpTest {
         assertTrue(parts[0].contains("application/problem+json"), response);
         String body = parts[1].substring(parts[1].indexOf('{'), parts[1].lastIndexOf('}') + 1);
         assertEquals(
-                ProblemDetails.PREFIX + slug, Json.mapper().readTree(body).path("type").asString(""));
+                ProblemDetails.PREFIX + slug,
+                Json.mapper().readTree(body).path("type").asString(""));
         assertTrue(ProblemDetails.slugs().contains(slug));
     }
 

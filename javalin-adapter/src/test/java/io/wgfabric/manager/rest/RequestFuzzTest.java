@@ -92,7 +92,8 @@ class RequestFuzzTest {
             Random random = new Random(seed * 0x9e3779b97f4a7c15L);
             String route = routes.get(random.nextInt(routes.size()));
             boolean forOperators = openApi.isForOperators(route);
-            NodeId node = forOperators && route.contains("/v1/nodes/{id}") ? ApiCallerFixture.newNode(manager) : peer.id();
+            NodeId node =
+                    forOperators && route.contains("/v1/nodes/{id}") ? ApiCallerFixture.newNode(manager) : peer.id();
             FuzzedRequest request =
                     fuzzedRequest(random, manager, openApi, route, node, forOperators ? operator : peerClient);
             FabricView before = manager.context.fabric().view();

@@ -2,8 +2,8 @@ package io.wgfabric.scale.agents;
 
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.netmap.SignedNetmapDelta;
 import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.netmap.SignedNetmapDelta;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;

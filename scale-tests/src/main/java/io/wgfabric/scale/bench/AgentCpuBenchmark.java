@@ -7,8 +7,8 @@ import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.IOException;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -187,7 +187,8 @@ public final class AgentCpuBenchmark {
         while (!Files.isExecutable(directory.resolve("fabric"))) {
             directory = directory.getParent();
             if (directory == null) {
-                throw new TestClusterException("cannot find the 'fabric' launcher in the working directory or its parents");
+                throw new TestClusterException(
+                        "cannot find the 'fabric' launcher in the working directory or its parents");
             }
         }
         return directory.resolve("fabric").toString();

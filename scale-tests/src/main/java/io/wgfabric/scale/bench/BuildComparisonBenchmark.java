@@ -64,7 +64,8 @@ public final class BuildComparisonBenchmark {
             launchers.put(BASELINE, baselineLauncher);
         }
         for (String launcher : launchers.values()) {
-            ExternalCommands.Result result = ExternalCommands.run(BUILD_TIMEOUT, Map.of(), List.of(launcher, "--version"));
+            ExternalCommands.Result result =
+                    ExternalCommands.run(BUILD_TIMEOUT, Map.of(), List.of(launcher, "--version"));
             if (!result.ok()) {
                 throw new IllegalArgumentException("cannot run " + launcher + ": " + result.reason());
             }
@@ -164,8 +165,8 @@ public final class BuildComparisonBenchmark {
     }
 
     private static double commandCpuMillis(FabricNode node, Object... command) {
-        List<String> timedCommand =
-                ExternalCommands.args("env", "FABRIC_BUILD=never", "bash", "-c", TIMING_SCRIPT, "bash", ExternalCommands.args(command));
+        List<String> timedCommand = ExternalCommands.args(
+                "env", "FABRIC_BUILD=never", "bash", "-c", TIMING_SCRIPT, "bash", ExternalCommands.args(command));
         String seconds =
                 node.runChecked(timedCommand.toArray(String[]::new)).out().strip();
         return Stream.of(seconds.split(" ", -1))

@@ -1,8 +1,8 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,7 +30,9 @@ final class DockerSwarmNode implements AutoCloseable {
     }
 
     static boolean isAvailable() {
-        return ExternalCommands.isInstalled("dockerd") && ExternalCommands.isInstalled("containerd") && ExternalCommands.isInstalled("docker");
+        return ExternalCommands.isInstalled("dockerd")
+                && ExternalCommands.isInstalled("containerd")
+                && ExternalCommands.isInstalled("docker");
     }
 
     /**
@@ -70,7 +72,8 @@ final class DockerSwarmNode implements AutoCloseable {
     private String runChecked(String... arguments) {
         ExternalCommands.Result result = run(arguments);
         if (!result.ok()) {
-            throw new TestClusterException("docker " + arguments[0] + " " + arguments[1] + " failed: " + result.reason());
+            throw new TestClusterException(
+                    "docker " + arguments[0] + " " + arguments[1] + " failed: " + result.reason());
         }
         return result.out().strip();
     }

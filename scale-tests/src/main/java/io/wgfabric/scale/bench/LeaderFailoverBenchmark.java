@@ -75,7 +75,8 @@ public final class LeaderFailoverBenchmark {
                             run.workDirectory().resolve("joins.log"),
                             List.of("join", fabric.createToken(Role.PEER, 0).text()));
                     FailoverClientProcess putClient = FailoverClientProcess.start(
-                            run.workDirectory().resolve("puts.log"), ExternalCommands.args("put", etcd.clientAddresses()))) {
+                            run.workDirectory().resolve("puts.log"),
+                            ExternalCommands.args("put", etcd.clientAddresses()))) {
                 Map<String, SystemUnderTest> targets = new LinkedHashMap<>();
                 targets.put(
                         "fabric",

@@ -254,7 +254,8 @@ public final class ManagerFootprintBenchmark {
         List<String> command = JvmCommands.forMainClass(
                 jvmOptions, ManagerFootprintBenchmark.class, List.of(directory.toString(), Integer.toString(members)));
         long startNanos = System.nanoTime();
-        Process child = ExternalCommands.startPiped(Map.of(), run.workDirectory().resolve("start.log"), command);
+        Process child =
+                ExternalCommands.startPiped(Map.of(), run.workDirectory().resolve("start.log"), command);
         try (BufferedReader reader =
                 new BufferedReader(new InputStreamReader(child.getInputStream(), StandardCharsets.UTF_8))) {
             String line = reader.readLine();

@@ -53,7 +53,8 @@ final class ChaosScenarios {
         int machines = 6;
         try (ChaosTestHarness campaign = new ChaosTestHarness(
                 "chaos-" + managers, machines, seed, duration, thinkTime(duration), SUMMARY_DIRECTORY)) {
-            RandomFaultScheduler nemesis = new RandomFaultScheduler(campaign.cluster, campaign.recorder, duration, seed);
+            RandomFaultScheduler nemesis =
+                    new RandomFaultScheduler(campaign.cluster, campaign.recorder, duration, seed);
             List<FabricNode> hosts = campaign.cluster.spareHosts();
             hosts.forEach(host -> ClockSkewInjector.install(host.host()));
             campaign.start(managers, hosts, 2, nemesis::describeActiveFaults);

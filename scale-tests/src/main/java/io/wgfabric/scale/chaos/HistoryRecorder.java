@@ -47,8 +47,8 @@ final class HistoryRecorder {
      */
     record ExpectedAuditEntry(String request, @Nullable String outcome) {}
 
-    final PerObjectOperationHistories<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response> tokenHistories =
-            new PerObjectOperationHistories<>("token", new JoinTokenModel());
+    final PerObjectOperationHistories<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response>
+            tokenHistories = new PerObjectOperationHistories<>("token", new JoinTokenModel());
     final PerObjectOperationHistories<NodeLifecycleModel.State, NodeLifecycleModel.Request, NodeLifecycleModel.Response>
             nodeHistories = new PerObjectOperationHistories<>("node", new NodeLifecycleModel());
     final PerObjectOperationHistories<AddressLeaseModel.Lease, AddressLeaseModel.Request, AddressLeaseModel.Response>

@@ -187,7 +187,8 @@ final class UdpTrafficDriver implements AutoCloseable {
                 return elapsed;
             }
             if (elapsed.compareTo(timeout) > 0) {
-                throw new TestClusterException("no datagram arrived within " + timeout.toSeconds() + " s on flows " + stalled);
+                throw new TestClusterException(
+                        "no datagram arrived within " + timeout.toSeconds() + " s on flows " + stalled);
             }
             LockSupport.parkNanos(POLL_NANOS);
         }

@@ -14,8 +14,8 @@ import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.RestClient;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.time.Duration;
 import java.util.List;
@@ -83,7 +83,8 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
     @ParameterizedTest
     @MethodSource("selectedSoftware")
     void causesNoSilentOutageOrCleartextLeak(CoexistingSoftware software) {
-        software.programs().forEach(program -> assertTrue(ExternalCommands.isInstalled(program), program + " is not installed"));
+        software.programs()
+                .forEach(program -> assertTrue(ExternalCommands.isInstalled(program), program + " is not installed"));
         int index = cluster.peers().size();
         NamespaceHost host = addHost("b" + index);
         software.configFiles()

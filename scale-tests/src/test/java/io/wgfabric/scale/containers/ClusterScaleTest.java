@@ -14,8 +14,8 @@ import io.wgfabric.simulation.cluster.JoinTimings;
 import io.wgfabric.simulation.cluster.JoinToken;
 import io.wgfabric.simulation.cluster.MeshReachability;
 import io.wgfabric.simulation.lab.LabScenarios;
-import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.PingStream;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -61,7 +61,8 @@ final class ClusterScaleTest {
 
     private final Instant startTime = Instant.now().minus(report.elapsed());
 
-    private final FabricCluster cluster = ContainerClusterAcceptanceTest.clusterBuilder(0).start();
+    private final FabricCluster cluster =
+            ContainerClusterAcceptanceTest.clusterBuilder(0).start();
 
     @BeforeAll
     void recordBootstrap() {

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
-import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -18,7 +18,8 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class PersistentShellTest {
 
-    private final FabricCluster cluster = ContainerClusterAcceptanceTest.clusterBuilder(0).startEmpty();
+    private final FabricCluster cluster =
+            ContainerClusterAcceptanceTest.clusterBuilder(0).startEmpty();
     private final FabricNode node = cluster.addManager();
 
     @AfterAll
@@ -36,7 +37,9 @@ final class PersistentShellTest {
 
     @Test
     void isolatesExitStatusAndStreams() {
-        assertEquals(new ExternalCommands.Result(3, "out", "err\n"), node.run("sh", "-c", "printf out; echo err >&2; exit 3"));
+        assertEquals(
+                new ExternalCommands.Result(3, "out", "err\n"),
+                node.run("sh", "-c", "printf out; echo err >&2; exit 3"));
         assertEquals(new ExternalCommands.Result(0, "", ""), node.run("cat"), "standard input must be empty");
         assertEquals(127, node.run("no-such-program").status());
     }

@@ -185,8 +185,8 @@ final class NodeEvictionTest {
                     runningNodesExcept(joined),
                     keys,
                     () -> cluster.runCliJson("token", "revoke", token.id(), "--cascade")));
-            joined.forEach(node ->
-                    Await.until("the evicted node to delete its interface", () -> !WireGuardInterfaceInspector.exist(node)));
+            joined.forEach(node -> Await.until(
+                    "the evicted node to delete its interface", () -> !WireGuardInterfaceInspector.exist(node)));
             joined.forEach(node -> cluster.restClient().sendWithRetry("DELETE", nodePath(node), null));
             joined.forEach(node -> Await.until("the agent of the removed node to exit", () -> !node.isRunning()));
         }

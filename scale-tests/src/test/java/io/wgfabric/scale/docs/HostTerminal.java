@@ -1,8 +1,8 @@
 package io.wgfabric.scale.docs;
 
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;

@@ -44,7 +44,10 @@ final class PolicyPropagationTest extends NamespaceTestBase {
         cluster.awaitMesh().requireComplete();
         cluster.peers().forEach(peer -> {
             var unused = peer.host()
-                    .spawn(Map.of(), monitorLog(peer), ExternalCommands.args("stdbuf", "-oL", "nft", "monitor", "rules"));
+                    .spawn(
+                            Map.of(),
+                            monitorLog(peer),
+                            ExternalCommands.args("stdbuf", "-oL", "nft", "monitor", "rules"));
         });
     }
 

@@ -45,8 +45,7 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
                     router.host().namespace());
             router.host().sh("ip addr add 10.3.1.$1/24 dev lan; ip link set lan up", routers.indexOf(router) + 1);
             router.runCli("peer", "advertise-routes", SITE_SUBNET);
-            System.out.print(
-                    cluster.manager().runCli("node", "routes", router, "--approve", SITE_SUBNET, "--standby"));
+            System.out.print(cluster.manager().runCli("node", "routes", router, "--approve", SITE_SUBNET, "--standby"));
         }
         client.machine().awaitPing(PRINTER);
     }

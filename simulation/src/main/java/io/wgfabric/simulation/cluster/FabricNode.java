@@ -4,11 +4,11 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.manager.storage.ServerSettings;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.machine.ProcessUsage;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.machine.TestMachine;
 import io.wgfabric.simulation.netns.NamespaceHost;
@@ -112,7 +112,8 @@ public final class FabricNode {
         }
         Map<String, String> environment = token == null ? Map.of() : Map.of("FABRIC_TOKEN", token.text());
         machine.start(
-                environment, ExternalCommands.args(subcommand(), token == null ? "init" : "join", "--name", name, arguments));
+                environment,
+                ExternalCommands.args(subcommand(), token == null ? "init" : "join", "--name", name, arguments));
         startTime = Instant.now();
     }
 
@@ -129,7 +130,9 @@ public final class FabricNode {
      * quorum.
      */
     public void relaunch(String... options) {
-        machine.start(Map.of(), ExternalCommands.args(isEmbedded() ? List.of() : List.of(subcommand(), "run"), List.of(options)));
+        machine.start(
+                Map.of(),
+                ExternalCommands.args(isEmbedded() ? List.of() : List.of(subcommand(), "run"), List.of(options)));
     }
 
     /** Restarts the node after {@link #kill} and waits until it is ready. */
@@ -182,8 +185,8 @@ public final class FabricNode {
     public String runCli(Object... arguments) {
         ExternalCommands.Result result = machine.runProgram(ExternalCommands.args(arguments));
         if (!result.ok()) {
-            throw new TestClusterException(
-                    "'fabric " + ExternalCommands.args(arguments).get(0) + "' failed on " + this + ": " + result.reason());
+            throw new TestClusterException("'fabric "
+                    + ExternalCommands.args(arguments).get(0) + "' failed on " + this + ": " + result.reason());
         }
         return result.out();
     }

@@ -1,8 +1,8 @@
 package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.api.net.Address;
-import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestMachine;
 import java.time.Duration;
 import java.util.Collection;

@@ -3,8 +3,8 @@ package io.wgfabric.simulation.cluster;
 import io.wgfabric.cli.FabricMain;
 import io.wgfabric.cli.cds.CdsTraining;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -177,8 +177,8 @@ public final class JvmCommands {
         Path classList = directory.resolve("classes.list");
         Path tempFile = directory.resolve("classes.jsa");
         try {
-            runChecked(
-                    forMainClass(ExternalCommands.args(FAST_STARTUP, "-XX:DumpLoadedClassList=" + classList), CdsTraining.class));
+            runChecked(forMainClass(
+                    ExternalCommands.args(FAST_STARTUP, "-XX:DumpLoadedClassList=" + classList), CdsTraining.class));
             runChecked(ExternalCommands.args(
                     JAVA,
                     "-Xshare:dump",

@@ -2,8 +2,8 @@ package io.wgfabric.simulation.cluster;
 
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.LocalMachine;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.netns.LinkFaultInjector;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.io.BufferedReader;

@@ -10,8 +10,8 @@ import com.github.dockerjava.api.model.HealthCheck;
 import com.github.dockerjava.api.model.HostConfig;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestMachine;
 import java.io.IOException;
 import java.util.List;
@@ -240,7 +240,8 @@ final class ContainerMachine extends TestMachine {
                 throw timeoutException(command);
             }
             Long status = DockerEngine.client().inspectExecCmd(execId).exec().getExitCodeLong();
-            return new ExternalCommands.Result(status == null ? -1 : status.intValue(), out.toUtf8String(), err.toUtf8String());
+            return new ExternalCommands.Result(
+                    status == null ? -1 : status.intValue(), out.toUtf8String(), err.toUtf8String());
         } catch (DockerException | IOException e) {
             throw new TestClusterException("cannot run '" + command.get(0) + "' on " + this + ": " + e.getMessage(), e);
         } catch (InterruptedException e) {

@@ -1,9 +1,9 @@
 package io.wgfabric.simulation.containers;
 
 import io.wgfabric.api.common.Role;
-import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.machine.ParallelTasks;
 import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.ParallelTasks;
+import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.machine.TestMachine;
 import io.wgfabric.simulation.machine.TestNetwork;

@@ -4,8 +4,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A sequential model of a register that supports read, write and compare-and-set. */
-final class CasRegisterModel
-        implements SequentialModel<Long, CasRegisterModel.Request, CasRegisterModel.Response> {
+final class CasRegisterModel implements SequentialModel<Long, CasRegisterModel.Request, CasRegisterModel.Response> {
 
     /** An operation on the register. */
     public sealed interface Request {}

@@ -105,8 +105,8 @@ public final class ExternalCommands {
         try {
             process.getOutputStream().close();
             if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new TestClusterException("'" + String.join(" ", command) + "' timed out after " + timeout.toSeconds()
-                        + " s: " + err.text());
+                throw new TestClusterException("'" + String.join(" ", command) + "' timed out after "
+                        + timeout.toSeconds() + " s: " + err.text());
             }
             return new Result(process.exitValue(), out.text(), err.text());
         } catch (IOException e) {

@@ -33,7 +33,8 @@ public final class TestFiles {
         try {
             return Files.createTempDirectory(createDirectories(parent.toAbsolutePath()), prefix);
         } catch (IOException e) {
-            throw new TestClusterException("cannot create a temporary directory in " + parent + ": " + e.getMessage(), e);
+            throw new TestClusterException(
+                    "cannot create a temporary directory in " + parent + ": " + e.getMessage(), e);
         }
     }
 

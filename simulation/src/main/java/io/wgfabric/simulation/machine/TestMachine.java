@@ -107,8 +107,11 @@ public abstract class TestMachine {
      * script fails.
      */
     public final String sh(String script, Object... arguments) {
-        ExternalCommands.Result result = run(ExternalCommands.args("sh", "-ec", script, name, ExternalCommands.args(arguments)));
-        return ExternalCommands.runChecked(result, script.lines().limit(1).toList()).out().strip();
+        ExternalCommands.Result result =
+                run(ExternalCommands.args("sh", "-ec", script, name, ExternalCommands.args(arguments)));
+        return ExternalCommands.runChecked(result, script.lines().limit(1).toList())
+                .out()
+                .strip();
     }
 
     /** Returns an unused path for a temporary file that is deleted with the machine. */
@@ -125,7 +128,8 @@ public abstract class TestMachine {
      * second, because each ping passes through WireGuard four times and more would only queue for the CPU.
      */
     public final Set<Address> unreachable(Collection<Address> targets) {
-        ExternalCommands.Result result = run(ExternalCommands.args("fping", "-a", "-r1", "-B1", "-t500", "-i10", targets));
+        ExternalCommands.Result result =
+                run(ExternalCommands.args("fping", "-a", "-r1", "-B1", "-t500", "-i10", targets));
         // Exit status 1 means that some targets are unreachable.
         if (result.status() > 1) {
             throw new TestClusterException("fping failed on " + name + ": " + result.reason());

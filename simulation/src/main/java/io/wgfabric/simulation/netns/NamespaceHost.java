@@ -2,8 +2,8 @@ package io.wgfabric.simulation.netns;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -63,7 +63,8 @@ final class TestNetworkRegistry {
             } catch (NoSuchFileException e) {
                 // The lab was removed concurrently.
             } catch (IOException e) {
-                throw new TestClusterException("cannot read " + DIRECTORY.resolve(id.toString()) + ": " + e.getMessage(), e);
+                throw new TestClusterException(
+                        "cannot read " + DIRECTORY.resolve(id.toString()) + ": " + e.getMessage(), e);
             }
         }
         return labs;

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.TestClusterException;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.PingStats;
 import io.wgfabric.simulation.machine.PingStream;
-import io.wgfabric.simulation.machine.ExternalCommands;
+import io.wgfabric.simulation.machine.TestClusterException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,13 +48,17 @@ final class NamespaceTestNetworkTest {
             assertEquals(Set.of(), two.unreachable(List.of(ONE)));
             assertEquals(List.of(ONE), addressesOf(one, "eth0"));
             assertEquals(
-                    hostAddresses, ExternalCommands.runChecked("ip", "addr").out(), "the real host's addresses must not change");
+                    hostAddresses,
+                    ExternalCommands.runChecked("ip", "addr").out(),
+                    "the real host's addresses must not change");
 
             sleeper = one.spawnPiped(List.of("sleep", "1000"));
             removedHost = one;
         }
         assertThrows(
-                TestClusterException.class, () -> removedHost.run("true"), "commands must fail after the network is closed");
+                TestClusterException.class,
+                () -> removedHost.run("true"),
+                "commands must fail after the network is closed");
         assertFalse(sleeper.isAlive());
         assertFalse(Files.exists(directory));
         assertTrue(NetworkNamespaces.list().stream().noneMatch(name -> name.startsWith(id)));

@@ -33,7 +33,8 @@ public final class PowerFailureChecker implements Function<long[], String> {
         static LoopMount of(Path device, Path directory) throws IOException {
             Files.createDirectories(directory);
             // By default, the kernel would commit the journal every 5 s.
-            ExternalCommands.runChecked("mount", "-t", "ext4", "-o", "loop,commit=300", device.toString(), directory.toString());
+            ExternalCommands.runChecked(
+                    "mount", "-t", "ext4", "-o", "loop,commit=300", device.toString(), directory.toString());
             return new LoopMount(directory);
         }
 
@@ -49,7 +50,8 @@ public final class PowerFailureChecker implements Function<long[], String> {
 
     /** Returns whether the current user can create and mount a file system image. */
     static boolean isSupported() {
-        return ExternalCommands.isInstalled("mkfs.ext4") && ExternalCommands.run("losetup", "--find").ok();
+        return ExternalCommands.isInstalled("mkfs.ext4")
+                && ExternalCommands.run("losetup", "--find").ok();
     }
 
     /** Returns a description of the first acknowledged write that was lost, or an empty string if none was. */

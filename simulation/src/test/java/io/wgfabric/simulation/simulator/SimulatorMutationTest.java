@@ -210,11 +210,13 @@ class SimulatorMutationTest {
                         60));
     }
 
-    private static SourceMutation raftMutant(String name, String file, String snippet, String replacement, int maxSeeds) {
+    private static SourceMutation raftMutant(
+            String name, String file, String snippet, String replacement, int maxSeeds) {
         return new SourceMutation(name, file, snippet, replacement, false, maxSeeds);
     }
 
-    private static SourceMutation fullStackMutant(String name, String file, String snippet, String replacement, int maxSeeds) {
+    private static SourceMutation fullStackMutant(
+            String name, String file, String snippet, String replacement, int maxSeeds) {
         return new SourceMutation(name, file, snippet, replacement, true, maxSeeds);
     }
 }

@@ -247,13 +247,10 @@ public record AddressAllocator(
         return hold.token() != null
                 ? Message.of(
                         "address %s is reserved for token %s until %s; choose another",
-                        address,
-                        hold.token(),
-                        hold.until())
+                        address, hold.token(), hold.until())
                 : Message.of(
                         "address %s was recently released and is in cool-down until %s; choose another",
-                        address,
-                        hold.until());
+                        address, hold.until());
     }
 
     /** Returns the address reserved for the given name and family, or null if there is none. */

@@ -132,7 +132,8 @@ public final class AuthFilter {
         if (caller instanceof ApiCaller.Member member
                 && !member.node().isManager()
                 && !nodeLimiter.tryAcquire(member.node().id().text())) {
-            throw new ProblemDetailsException(429, ProblemType.RATE_LIMITED, "too many requests from this node; retry later");
+            throw new ProblemDetailsException(
+                    429, ProblemType.RATE_LIMITED, "too many requests from this node; retry later");
         }
         return caller;
     }
@@ -198,7 +199,8 @@ public final class AuthFilter {
             return OperatorCredential.parse(authorization.substring(BEARER_PREFIX.length()))
                     .flatMap(credential -> view.operator(credential.id()).filter(credential::authenticates))
                     .<ApiCaller>map(operator -> new ApiCaller.OperatorUser(operator, remoteAddress))
-                    .orElse(new ApiCaller.Anonymous(remoteAddress, "operator credential is unknown, or it was revoked"));
+                    .orElse(new ApiCaller.Anonymous(
+                            remoteAddress, "operator credential is unknown, or it was revoked"));
         }
         if (session != null) {
             ApiCaller caller = sessions.find(session)

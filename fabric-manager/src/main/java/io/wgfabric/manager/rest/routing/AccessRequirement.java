@@ -131,7 +131,8 @@ public enum AccessRequirement {
         if (caller instanceof Member member && !member.node().isActive()) {
             return quarantined(member.node(), member.asOf());
         }
-        return ProblemDetails.of(403, Reason.NOT_ALLOWED, "permission denied; use a credential that allows this operation");
+        return ProblemDetails.of(
+                403, Reason.NOT_ALLOWED, "permission denied; use a credential that allows this operation");
     }
 
     private static ProblemDetails quarantined(Node node, StateVersion asOf) {

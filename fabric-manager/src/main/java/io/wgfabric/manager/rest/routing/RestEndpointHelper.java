@@ -91,7 +91,8 @@ public final class RestEndpointHelper {
      */
     public static void sendBytes(RestExchange exchange, String type, byte[] bytes) {
         if (!exchange.request().connection().tryReserve(bytes.length)) {
-            throw new ProblemDetailsException(503, ProblemType.OVERLOADED, "too many unread responses; read them, then retry");
+            throw new ProblemDetailsException(
+                    503, ProblemType.OVERLOADED, "too many unread responses; read them, then retry");
         }
         exchange.body(type, bytes);
     }

@@ -206,7 +206,8 @@ class NetmapStreamTest {
 
     @Test
     void signerChangeSendsFullNetmap() {
-        NetmapStream stream = newStream(new NetmapUpdate.WatchPosition(new StateVersion(1, new Revision(1)), "another"));
+        NetmapStream stream =
+                newStream(new NetmapUpdate.WatchPosition(new StateVersion(1, new Revision(1)), "another"));
         stream.publish(new NetmapUpdate(history(1).get(1)));
         drain();
         assertTrue(received.get(0).startsWith("{\"netmap\""));
