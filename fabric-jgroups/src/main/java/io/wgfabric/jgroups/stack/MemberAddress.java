@@ -14,7 +14,7 @@ import org.jgroups.conf.ClassConfigurator;
  * A JGroups physical address that holds a member ID instead of an IP address.
  * {@link io.wgfabric.jgroups.net.RaftConnectionManager} tracks the real address, so JGroups is unaffected when it changes.
  */
-final class MemberAddress implements PhysicalAddress, Constructable<MemberAddress> {
+public final class MemberAddress implements PhysicalAddress, Constructable<MemberAddress> {
     /** The JGroups magic number of this class, from the range reserved for applications. */
     private static final short MAGIC = 7352;
 
@@ -25,7 +25,7 @@ final class MemberAddress implements PhysicalAddress, Constructable<MemberAddres
     private String member;
 
     /** Creates an empty address for JGroups to deserialize into. */
-    MemberAddress() {
+    public MemberAddress() {
         this("");
     }
 
