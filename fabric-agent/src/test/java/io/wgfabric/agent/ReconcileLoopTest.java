@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReconcileLoopTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
     private static final NodeId SELF = NodeId.of(1);
-    private static final Instant START = Instant.now();
+    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
     private static final List<String> FIRST_PASS =
             List.of("packet filter", "leak guard", "routes", "tunnel", "leak guard", "routes", "forwarding");
 

@@ -47,7 +47,6 @@ public final class DataDirectory implements AutoCloseable {
     private static final String RAFT = "raft";
     private static final String NODE = "node";
 
-    /** The file in the node directory that exists while a join request is unanswered. */
     private static final Logger LOGGER = System.getLogger(DataDirectory.class.getName());
 
     private final Path root;
