@@ -22,7 +22,9 @@ final class ConnectivityReporter {
     void sendIfPending() {
         if (pending) {
             pending = false;
-            pending |= !mailbox.offer(new RaftEvent.ConnectivityChanged(connections.connected()));
+            if (!mailbox.offer(new RaftEvent.ConnectivityChanged(connections.connected()))) {
+                pending = true;
+            }
         }
     }
 
