@@ -43,7 +43,7 @@ public final class ClusterStatusCommand extends ApiCommand {
         appendField(out, "Feature level", status.level() + upgradeHint(managers));
         appendField(out, "Epoch", status.epoch());
         appendField(out, "Sealing key", "generation " + status.sealingGeneration());
-        if (status.time().trouble() != null) {
+        if (status.time() != null && status.time().trouble() != null) {
             appendField(out, "Time", status.time().trouble());
         }
         String digestRevision = status.digestRevision() == null ? "" : " at revision " + status.digestRevision();

@@ -29,14 +29,15 @@ public final class TimeCommand {
         @Override
         public Integer call() throws IOException {
             Response<StatusResponse> response = client.api().getStatus();
-            printer.print(response.json().path("time"), () -> {
-                StatusResponse status = response.value();
-                ClusterTimeInfo time = status.time();
-                return "Cluster   " + time.state() + "\nManagers  " + TableCells.text(time.agreed()) + "\nOffset    "
+            StatusResponse status = response.value();
+            ClusterTimeInfo time = status.time();
+            if (time == null) {
+                throw new IOException("manager " + status.manager().name() + " does not report the cluster time; upgrade it");
+            }
+            printer.print(response.json().path("time"), () -> "Cluster   " + time.state() + "\nManagers  " + TableCells.text(time.agreed()) + "\nOffset    "
                         + TableCells.text(time.offsetMillis()) + " ms on "
                         + status.manager().name() + '\n'
-                        + (time.trouble() == null ? "" : "Problem   " + time.trouble() + '\n');
-            });
+                        + (time.trouble() == null ? "" : "Problem   " + time.trouble() + '\n'));
             return 0;
         }
     }

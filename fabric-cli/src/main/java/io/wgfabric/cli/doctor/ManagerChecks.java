@@ -148,10 +148,10 @@ final class ManagerChecks {
         List<Finding> findings = new ArrayList<>();
         Duration clusterLead = Duration.ZERO;
         for (ManagerReport report : reports) {
-            if (report.status() == null) {
+            ClusterTimeInfo time = report.status() == null ? null : report.status().time();
+            if (time == null) {
                 continue;
             }
-            ClusterTimeInfo time = report.status().time();
             Duration offset = Duration.ofMillis(Objects.requireNonNullElse(time.offsetMillis(), 0L));
             if (offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
                 findings.add(failed(

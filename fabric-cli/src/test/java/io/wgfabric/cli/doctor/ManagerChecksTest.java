@@ -56,6 +56,11 @@ class ManagerChecksTest {
     }
 
     @Test
+    void skipsClusterTimeOfManagerThatDoesNotReportIt() {
+        assertEquals(List.of(), ManagerChecks.checkClusterTime(List.of(report("m1", 7, "aa"))));
+    }
+
+    @Test
     void measuresClockOffsetAtRoundTripMidpoint() {
         Instant sentAt = Instant.parse("2026-03-01T00:00:00Z");
 

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param stale true if no leader confirmed that the read is current; otherwise absent
  * @param voters the IDs of the voting managers
  * @param nodes the node count per status, and {@code total}
+ * @param time absent in the response of a 0.1.0 manager
  */
 public record StatusResponse(
         ClusterId cluster,
@@ -42,7 +43,7 @@ public record StatusResponse(
         int tokens,
         List<Prefix> pools,
         RaftInfo raft,
-        ClusterTimeInfo time,
+        @Nullable ClusterTimeInfo time,
         String version) {
 
     /** A manager's ID and name. */
