@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.metrics.MetricsFileWriter;
 import io.wgfabric.agent.system.AgentClock;
@@ -94,7 +94,8 @@ public final class Agent implements AutoCloseable {
         return start(
                 store,
                 preferredManagers,
-                WireGuardBackends.open(interfaceName, store.keyStore().keys().allPublic()));
+                WireGuardBackendFactory.open(
+                        interfaceName, store.keyStore().keys().allPublic()));
     }
 
     /**

@@ -201,7 +201,11 @@ public final class CertificateRenewer {
             throw new ControlException(403, "untrusted", "manager returned an invalid certificate", e);
         }
         if (!renewed.getPublicKey().equals(stored.getPublicKey())) {
-            throw new ControlException(403, "untrusted", "manager returned a certificate for a different key");
+            throw new ControlException(
+                    403,
+                    "untrusted",
+                    "cannot use the renewed node certificate: manager returned"
+                            + " a certificate for a different key than this node's");
         }
     }
 }

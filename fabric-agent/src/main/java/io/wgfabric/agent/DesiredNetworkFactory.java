@@ -4,9 +4,9 @@ import io.wgfabric.agent.dns.DnsServer;
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
 import io.wgfabric.agent.firewall.PacketFilter;
 import io.wgfabric.agent.paths.EndpointCandidate;
-import io.wgfabric.agent.paths.PathChangeSignaler;
 import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PeerPath;
+import io.wgfabric.agent.paths.PeerPathChangeNotifier;
 import io.wgfabric.agent.paths.PingResult;
 import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
@@ -219,7 +219,7 @@ final class DesiredNetworkFactory {
                 subnets,
                 self.isHub() ? transit : List.of(),
                 self.api() == null ? Set.of() : Set.of(RouteConfigFactory.port(self.api())),
-                Set.of(PathChangeSignaler.PORT, DnsServer.PORT),
+                Set.of(PeerPathChangeNotifier.PORT, DnsServer.PORT),
                 gateways == null ? List.of() : gateways.addresses(),
                 belongsToTenant(self) && !self.isHub() ? hubsAndManagers(netmap) : null);
     }

@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.wireguard.ActualNetwork;
@@ -92,7 +92,10 @@ final class DeviceGateway {
             // The stored keys let a gateway start while no manager is reachable.
             keys = directory.read(NodeFile.GATEWAY_KEYS, GatewayKeys.class);
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "No stored gateway keys: {0}", e.getMessage());
+            LOGGER.log(
+                    Level.DEBUG,
+                    "Cannot read the stored keys of the device gateway; a manager must provide them: {0}",
+                    e.getMessage());
         }
     }
 
@@ -238,7 +241,7 @@ final class DeviceGateway {
 
     private WireGuardBackend tunnel(GatewayKeys currentKeys) {
         if (tunnel == null) {
-            tunnel = WireGuardBackends.openForDevices(
+            tunnel = WireGuardBackendFactory.openForDevices(
                     String.valueOf(identity.interfaceName()),
                     Set.of(privateKey(currentKeys).publicKey()));
         }

@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
@@ -29,7 +29,7 @@ public final class ExitNodeSelector {
             throw new IOException("a manager cannot use an exit node because it must"
                     + " respond to requests over the underlay network");
         }
-        Netmap netmap = LocalStatus.netmap(store, identity);
+        Netmap netmap = LocalNodeStatus.netmap(store, identity);
         Member exit = netmap.members().stream()
                 .filter(member -> member.id().text().equals(nameOrId)
                         || member.name().toString().equals(nameOrId))
@@ -72,7 +72,8 @@ public final class ExitNodeSelector {
             // A missing netmap must not leave the host without internet access. A running agent restores the overlay's
             // rules.
             if (interfaceName != null) {
-                WireGuardBackends.open(interfaceName, store.keyStore().keys().allPublic())
+                WireGuardBackendFactory.open(
+                                interfaceName, store.keyStore().keys().allPublic())
                         .applyRouting(RouteConfig.empty(Set.of(identity.mainPort(), identity.sparePort())));
             }
         }
@@ -87,9 +88,10 @@ public final class ExitNodeSelector {
         if (interfaceName == null) {
             return;
         }
-        Netmap netmap = LocalStatus.netmap(store, identity);
+        Netmap netmap = LocalNodeStatus.netmap(store, identity);
         Member self = netmap.member(identity.node())
-                .orElseThrow(() -> new IOException("this node is missing from its own netmap"));
+                .orElseThrow(() -> new IOException("this node is missing from its own netmap, the configuration sent"
+                        + " by the managers; check its membership with 'fabric node list'"));
         RouteConfigFactory routing = new RouteConfigFactory(store);
         LocalNetworkMonitor networks = new LocalNetworkMonitor(interfaceName);
         networks.refresh(netmap.pools());
@@ -97,7 +99,7 @@ public final class ExitNodeSelector {
         routing.loadExitNode(self);
         DesiredNetwork desired = networks.restrictToSupported(
                 DesiredNetworkFactory.of(netmap, self, store.keyStore().keys(), networks.attached()));
-        WireGuardBackends.open(interfaceName, store.keyStore().keys().allPublic())
+        WireGuardBackendFactory.open(interfaceName, store.keyStore().keys().allPublic())
                 .applyRouting(routing.create(netmap, self, desired, networks.physicalNetworks(), netmap.managerApis()));
     }
 }

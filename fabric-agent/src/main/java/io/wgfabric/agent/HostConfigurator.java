@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.dns.DnsConfigurator;
 import io.wgfabric.agent.firewall.FirewallExceptions;
 import io.wgfabric.agent.firewall.ForwardingConfigurator;
@@ -58,13 +58,14 @@ final class HostConfigurator implements ReconcileLoop.Host {
         this.settings = settings;
         role = identity.role();
         String interfaceName = identity.interfaceName();
-        Set<String> interfaces = interfaceName == null ? Set.of() : WireGuardBackends.allInterfaces(interfaceName);
+        Set<String> interfaces =
+                interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
         leakGuard = new OverlayTrafficLeakGuard(firewall, interfaceName);
         forwarding = new ForwardingConfigurator(interfaces, settings.forwarding(), firewall);
         dns = new DnsConfigurator(interfaceName);
         filter = new PacketFilter(firewall, String.valueOf(interfaceName), interfaces);
         meshExceptions = new FirewallExceptions(
-                interfaceName == null ? Set.of() : WireGuardBackends.interfaceNames(interfaceName));
+                interfaceName == null ? Set.of() : WireGuardBackendFactory.interfaceNames(interfaceName));
         gatewayExceptions = new FirewallExceptions(interfaces);
     }
 
@@ -156,7 +157,8 @@ final class HostConfigurator implements ReconcileLoop.Host {
                                     ? "between other nodes"
                                     : "to " + requested.localSubnets())
                             + ", but this host advertises only " + settings.advertisedRoutes()
-                            + " and forwards nothing else; use 'fabric peer advertise-routes' to advertise more routes");
+                            + " and forwards nothing else. To allow the request, use 'fabric"
+                            + " peer advertise-routes' to advertise more routes");
         }
         lastRestricted = allowed.equals(requested) ? null : requested;
         return allowed;

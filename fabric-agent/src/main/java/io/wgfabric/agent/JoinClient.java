@@ -1,11 +1,11 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.agent.system.LogBackoff;
 import io.wgfabric.agent.system.NetworkConfigException;
-import io.wgfabric.agent.system.UdpPorts;
+import io.wgfabric.agent.system.UdpPortAvailabilityChecker;
 import io.wgfabric.agent.underlay.HostNetworks;
 import io.wgfabric.agent.underlay.UnderlayAddresses;
 import io.wgfabric.api.Rejection.Reason;
@@ -124,9 +124,9 @@ public final class JoinClient {
         }
         JoinToken token = parseToken(options);
         if (options.interfaceName() != null) {
-            requireNoOverlap(token, attached, WireGuardBackends.interfaceNames(options.interfaceName()));
-            WireGuardBackends.requireCreatable(options.interfaceName());
-            UdpPorts.requireFreeWireGuard(options.mainPort(), options.sparePort());
+            requireNoOverlap(token, attached, WireGuardBackendFactory.interfaceNames(options.interfaceName()));
+            WireGuardBackendFactory.requireCreatable(options.interfaceName());
+            UdpPortAvailabilityChecker.requireFreeWireGuard(options.mainPort(), options.sparePort());
         }
         RequestId recordedId = null;
         try {
@@ -288,7 +288,10 @@ public final class JoinClient {
         }
         SignedNetmap netmap = response.signedNetmap();
         if (netmap == null && !response.node().isPending()) {
-            throw new ControlException(403, "untrusted", "join response contains no netmap");
+            throw new ControlException(
+                    403,
+                    "untrusted",
+                    "join response contains no netmap (the node's network configuration), so this node cannot start");
         }
         try {
             TrustBundle trustBundle = TrustBundle.of(pinned).update(response.authorities(), clock.instant());
@@ -296,7 +299,8 @@ public final class JoinClient {
                 VerifiedNetmap verified =
                         new NetmapVerifier(token.cluster(), () -> trustBundle, clock).verify(netmap, 1);
                 if (!verified.netmap().isFor(response.node().id())) {
-                    throw new CryptoException("join response contains the netmap of another node");
+                    throw new CryptoException("join response contains the netmap of another node, so this"
+                            + " node cannot use it as its network configuration");
                 }
                 store.netmapFile().cacheVerified(netmap, verified);
             }

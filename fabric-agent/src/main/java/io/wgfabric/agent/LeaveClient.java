@@ -1,6 +1,6 @@
 package io.wgfabric.agent;
 
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.agent.dns.DnsConfigurator;
 import io.wgfabric.agent.firewall.FirewallExceptions;
@@ -51,12 +51,12 @@ public final class LeaveClient {
         IdentityStore.Identity identity = store.identity();
         String interfaceName = identity.interfaceName();
         if (interfaceName != null) {
-            WireGuardBackend tunnel = WireGuardBackends.open(
+            WireGuardBackend tunnel = WireGuardBackendFactory.open(
                     interfaceName, store.keyStore().keys().allPublic());
             tunnel.tearDown();
             Set<Integer> ports = new DeviceGateway(store, identity, InstantSource.system()).tearDown();
             NftablesFirewall firewall = new NftablesFirewall();
-            Set<String> interfaces = WireGuardBackends.allInterfaces(interfaceName);
+            Set<String> interfaces = WireGuardBackendFactory.allInterfaces(interfaceName);
             new ForwardingConfigurator(interfaces, store.hostSettings().forwarding(), firewall)
                     .set(ForwardingConfigurator.Config.NONE);
             new PacketFilter(firewall, interfaceName, interfaces).apply(null);

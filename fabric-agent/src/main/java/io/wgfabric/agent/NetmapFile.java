@@ -93,7 +93,7 @@ public final class NetmapFile {
     /** Appends a delta after the valid prefix of the netmap file and syncs it to disk. */
     synchronized void appendDelta(String line) throws IOException {
         if (validLength == 0) {
-            throw new IOException("no stored netmap to append the delta to");
+            throw new IOException("cannot save an incremental netmap update: no full netmap is stored on disk yet");
         }
         // Rewrite the preceding newline, because files from older versions do not end with one.
         ByteBuffer bytes = ByteBuffer.wrap(("\n" + line + "\n").getBytes(StandardCharsets.UTF_8));

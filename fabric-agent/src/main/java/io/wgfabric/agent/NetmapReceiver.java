@@ -218,7 +218,8 @@ final class NetmapReceiver implements AutoCloseable {
             if (asOf.isBefore(netmapStore.latestVersion())) {
                 LOGGER.log(
                         Level.INFO,
-                        "Ignoring a rejection from a stale manager at {0}, because this node has seen {1}: {2}",
+                        "Ignoring a rejection from a stale manager: its cluster state is at"
+                                + " {0}, but this node has already seen {1}. The rejection was: {2}",
                         asOf,
                         netmapStore.latestVersion(),
                         message);

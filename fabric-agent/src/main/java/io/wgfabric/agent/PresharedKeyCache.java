@@ -156,7 +156,8 @@ final class PresharedKeyCache {
         } catch (ControlException e) {
             LOGGER.log(Level.DEBUG, "Cannot fetch PSKs; retrying: {0}", e.getMessage());
         } catch (RuntimeException | IOException e) {
-            LOGGER.log(Level.WARNING, "Failed to process the fetched PSKs: {0}", e.getMessage());
+            LOGGER.log(
+                    Level.WARNING, "Failed to process the pre-shared keys fetched from a manager: {0}", e.getMessage());
         }
         if (missing().isEmpty()) {
             retryDelay = NetmapStreamClient.MIN_BACKOFF;

@@ -3,9 +3,9 @@ package io.wgfabric.agent;
 import io.wgfabric.agent.ReconcileScope.PeerSubset;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.metrics.PeerStats;
-import io.wgfabric.agent.paths.PathChangeSignaler;
 import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PeerPath;
+import io.wgfabric.agent.paths.PeerPathChangeNotifier;
 import io.wgfabric.agent.paths.PingProber;
 import io.wgfabric.agent.system.AgentClock;
 import io.wgfabric.agent.system.NetworkConfigException;
@@ -107,7 +107,7 @@ final class ReconcileLoop {
     private final HandshakePacer handshakes;
     private final PathSelector paths = new PathSelector();
     private final PingProber prober = new PingProber();
-    private final PathChangeSignaler signaler = new PathChangeSignaler();
+    private final PeerPathChangeNotifier signaler = new PeerPathChangeNotifier();
     private final RoamingDetector roaming = new RoamingDetector();
 
     private String lastRoutingError = "";

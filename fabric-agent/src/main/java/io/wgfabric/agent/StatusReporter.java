@@ -94,7 +94,7 @@ final class StatusReporter {
     /** This field and all that follow are confined to the reporter thread. */
     private final PeerReportSampler sampler = new PeerReportSampler();
 
-    private final HeartbeatSuppressor suppressor = new HeartbeatSuppressor();
+    private final IdleHeartbeatSuppressor suppressor = new IdleHeartbeatSuppressor();
 
     /**
      * Whether heartbeats include per-peer reports. Cleared when a manager rejects a heartbeat as invalid, because older

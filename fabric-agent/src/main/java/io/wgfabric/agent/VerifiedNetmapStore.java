@@ -171,17 +171,20 @@ public final class VerifiedNetmapStore {
      */
     private void requireForThisNode(Netmap netmap) {
         if (!netmap.isFor(self)) {
-            throw new CryptoException("netmap was signed for another node of this cluster");
+            throw new CryptoException(
+                    "received netmap was signed for another node of this cluster, so this node cannot use it");
         }
     }
 
     private void requireNotOlder(StateVersion received) {
         if (received.epoch() < latestVersion.epoch()) {
-            throw new CryptoException(received + " belongs to a superseded epoch: the cluster was recovered as epoch "
-                    + latestVersion.epoch() + "; stop the managers of the old epoch");
+            throw new CryptoException("received cluster state at " + received
+                    + " belongs to a superseded epoch: the cluster was recovered as epoch " + latestVersion.epoch()
+                    + "; stop the managers of the old epoch, which predate that recovery");
         }
         if (received.isBefore(latestVersion)) {
-            throw new CryptoException(received + " is older than " + latestVersion);
+            throw new CryptoException("received cluster state at " + received + " is older than " + latestVersion
+                    + ", which this node has already seen");
         }
     }
 
@@ -197,7 +200,7 @@ public final class VerifiedNetmapStore {
         VerifiedNetmap base = current;
         if (base == null || base.stateVersion().isBefore(latestVersion)) {
             needsFull = true;
-            throw new NetmapGapException("no current netmap to apply the delta to");
+            throw new NetmapGapException("cannot apply an incremental netmap update: this node has no full netmap yet");
         }
         VerifiedNetmap next;
         try {

@@ -16,12 +16,12 @@ import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapGapException;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.netmap.NetmapWithDigest;
 import io.wgfabric.core.netmap.SignedNetmap;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -65,7 +65,7 @@ class NetmapDeltaPersistenceTest {
     }
 
     private String delta(long from, long to) {
-        DigestedNetmap before = DigestedNetmap.of(netmap(from));
+        NetmapWithDigest before = NetmapWithDigest.of(netmap(from));
         return signer.sign(NetmapDelta.between(before, before.next(netmap(to)))).line();
     }
 
@@ -274,7 +274,7 @@ class NetmapDeltaPersistenceTest {
         VerifiedNetmapStore netmapStore = netmapStore();
         netmapStore.accept(full(1));
         NetmapSigner newSigner = signer(2);
-        DigestedNetmap before = DigestedNetmap.of(netmap(1));
+        NetmapWithDigest before = NetmapWithDigest.of(netmap(1));
         String newSignerDelta = newSigner
                 .sign(NetmapDelta.between(before, before.next(netmap(2))))
                 .line();

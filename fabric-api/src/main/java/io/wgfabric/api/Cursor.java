@@ -13,8 +13,8 @@ public record Cursor(long epoch, long entry) {
 
     public Cursor {
         if (epoch < 1 || entry < 0) {
-            throw new IllegalArgumentException(
-                    "invalid cursor: epoch must be at least 1 and entry must not be negative, e.g. 1:42");
+            throw new IllegalArgumentException("invalid cursor: in the audit log position EPOCH:ENTRY (e.g. 1:42),"
+                    + " epoch must be at least 1 and entry must not be negative");
         }
     }
 

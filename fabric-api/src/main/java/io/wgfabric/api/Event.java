@@ -33,7 +33,7 @@ public sealed interface Event {
     record NodeLeft(NodeId node) implements Event {}
 
     /**
-     * A node joined with a token. This event appears only in a {@link ChangeBatch}, before the node's
+     * A node joined with a token. This event appears only in a {@link EventBatch}, before the node's
      * {@link NodeJoined}.
      */
     record TokenUsed(TokenId token, NodeId node) implements Event {}

@@ -37,7 +37,7 @@ public interface Fabric extends AutoCloseable {
      *
      * <p>Cancel the future to stop waiting. It fails with {@link UnavailableException} when the fabric is closed.
      */
-    CompletableFuture<ChangeBatch> changesAfter(Cursor cursor);
+    CompletableFuture<EventBatch> changesAfter(Cursor cursor);
 
     /**
      * Registers a listener that receives the latest view of the replicated state after each change. Rapid changes may

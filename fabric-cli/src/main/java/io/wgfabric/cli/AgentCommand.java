@@ -35,7 +35,7 @@ abstract class AgentCommand implements Callable<Integer> {
     LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
     @Mixin
-    LogOptions logOptions = new LogOptions();
+    LoggingOptions logOptions = new LoggingOptions();
 
     @Mixin
     AgentOptions agentOptions = new AgentOptions();

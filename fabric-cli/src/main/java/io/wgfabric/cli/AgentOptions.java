@@ -43,7 +43,7 @@ final class AgentOptions {
         if (metricsFile != null) {
             agent.exportMetrics(metricsFile);
         }
-        Runnable stopCommandServer = CommandServer.start(
+        Runnable stopCommandServer = CliDelegationServer.start(
                 store.directory(),
                 command -> command instanceof PeerCommand.StatusCommand status && status.bindTo(store));
         Thread shutdownHook = new Thread(

@@ -62,7 +62,7 @@ final class CommandTree {
         Subcommands annotation = parent.getCommand().getClass().getAnnotation(Subcommands.class);
         List<Class<?>> children = new ArrayList<>(annotation == null ? List.of() : List.of(annotation.value()));
         if (includeProviders && parent.getParent() == null) {
-            ServiceLoader.load(CommandProvider.class).forEach(provider -> children.add(provider.command()));
+            ServiceLoader.load(SubcommandProvider.class).forEach(provider -> children.add(provider.command()));
         }
         return children;
     }

@@ -2,20 +2,20 @@ package io.wgfabric.cli;
 
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.cli.admin.AccessPolicyCommand;
 import io.wgfabric.cli.admin.ApplyCommand;
 import io.wgfabric.cli.admin.AuditCommand;
 import io.wgfabric.cli.admin.BackupCommand;
 import io.wgfabric.cli.admin.ClusterStatusCommand;
+import io.wgfabric.cli.admin.ClusterTimeCommand;
 import io.wgfabric.cli.admin.ContextCommand;
 import io.wgfabric.cli.admin.DeviceCommand;
 import io.wgfabric.cli.admin.DnsCommand;
 import io.wgfabric.cli.admin.IpamCommand;
-import io.wgfabric.cli.admin.KeyCommand;
-import io.wgfabric.cli.admin.MeshCommand;
+import io.wgfabric.cli.admin.MeshSettingsCommand;
 import io.wgfabric.cli.admin.NodeCommand;
 import io.wgfabric.cli.admin.OperatorCommand;
-import io.wgfabric.cli.admin.PolicyCommand;
-import io.wgfabric.cli.admin.TimeCommand;
+import io.wgfabric.cli.admin.SigningKeyCommand;
 import io.wgfabric.cli.admin.TokenCommand;
 import io.wgfabric.cli.doctor.DoctorCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;
@@ -58,22 +58,22 @@ import picocli.CommandLine.UnmatchedArgumentException;
     NodeCommand.class,
     PeerCommand.class,
     DeviceCommand.class,
-    MeshCommand.class,
-    PolicyCommand.class,
+    MeshSettingsCommand.class,
+    AccessPolicyCommand.class,
     DnsCommand.class,
     ApplyCommand.class,
     ApplyCommand.ExportCommand.class,
     ClusterStatusCommand.class,
     OperatorCommand.class,
-    KeyCommand.class,
-    TimeCommand.class,
+    SigningKeyCommand.class,
+    ClusterTimeCommand.class,
     AuditCommand.class,
     BackupCommand.class,
-    RestoreCommand.class,
+    RestoreBackupCommand.class,
     IpamCommand.class,
     DoctorCommand.class,
     ContextCommand.class,
-    CompletionCommand.class
+    ShellCompletionCommand.class
 })
 public final class FabricCommand {
 

@@ -1,10 +1,10 @@
 package io.wgfabric.cli;
 
 import io.wgfabric.agent.LibraryPreloader;
-import io.wgfabric.cli.CommandChannel.Frame;
-import io.wgfabric.cli.CommandChannel.FrameType;
+import io.wgfabric.cli.CliDelegationConnection.Frame;
+import io.wgfabric.cli.CliDelegationConnection.FrameType;
 import io.wgfabric.cli.output.Terminal;
-import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.storage.NodeFile;
 import io.wgfabric.core.wire.BuildVersion;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point of the {@code fabric} command. A cold JVM spends far longer on option parsing, TLS and JSON than on
- * the command itself, so commands are delegated to the node running on this host ({@link CommandServer}) and run here
+ * the command itself, so commands are delegated to the node running on this host ({@link CliDelegationServer}) and run here
  * only if it declines. To start quickly, this class loads few classes and uses no lambdas.
  */
 public final class FabricMain {
@@ -84,16 +84,21 @@ public final class FabricMain {
             if (socket == null || !Files.exists(socket)) {
                 return NOT_HANDLED;
             }
-            try (CommandChannel channel = new CommandChannel(SocketChannel.open(UnixDomainSocketAddress.of(socket)))) {
+            try (CliDelegationConnection channel =
+                    new CliDelegationConnection(SocketChannel.open(UnixDomainSocketAddress.of(socket)))) {
                 Terminal terminal = Terminal.current();
-                CommandChannel.Watchdog watchdog = channel.closeAfter(READY_TIMEOUT_SECONDS);
+                CliDelegationConnection.Watchdog watchdog = channel.closeAfter(READY_TIMEOUT_SECONDS);
                 String capabilities = (terminal.stdoutIsTty ? "1" : "0")
                         + (terminal.stdinIsTty ? "1" : "0")
                         + (terminal.colorEnabled ? "1" : "0");
-                String joinedArguments = String.join(CommandChannel.SEPARATOR, arguments);
+                String joinedArguments = String.join(CliDelegationConnection.SEPARATOR, arguments);
                 channel.send(
                         FrameType.COMMAND,
-                        String.join(CommandChannel.SEPARATOR, CommandChannel.buildId(), capabilities, joinedArguments));
+                        String.join(
+                                CliDelegationConnection.SEPARATOR,
+                                CliDelegationConnection.buildId(),
+                                capabilities,
+                                joinedArguments));
                 channel.expect(FrameType.READY);
                 watchdog.cancel();
                 channel.send(FrameType.PROCEED, "");
@@ -120,8 +125,8 @@ public final class FabricMain {
         String dataOption = optionValue(arguments, "--data");
         Path dataDir = dataOption == null ? null : Path.of(dataOption);
         boolean local = arguments.get(0).equals("peer")
-                || ClientOptions.operatorFile(optionValue(arguments, "--context"), dataDir) == null;
-        return local ? NodeFile.COMMAND_SOCKET.in(ClientOptions.resolveDataDir(dataDir)) : null;
+                || ApiClientOptions.operatorFile(optionValue(arguments, "--context"), dataDir) == null;
+        return local ? NodeFile.COMMAND_SOCKET.in(ApiClientOptions.resolveDataDir(dataDir)) : null;
     }
 
     private static @Nullable String optionValue(List<String> arguments, String name) {
@@ -136,9 +141,9 @@ public final class FabricMain {
         return null;
     }
 
-    private static int relayIo(CommandChannel channel, Terminal terminal) throws IOException {
+    private static int relayIo(CliDelegationConnection channel, Terminal terminal) throws IOException {
         while (true) {
-            CommandChannel.Watchdog watchdog = channel.closeAfter(IDLE_TIMEOUT_SECONDS);
+            CliDelegationConnection.Watchdog watchdog = channel.closeAfter(IDLE_TIMEOUT_SECONDS);
             Frame frame = channel.receive();
             watchdog.cancel();
             if (frame.type() == FrameType.EXIT) {

@@ -2,7 +2,7 @@ package io.wgfabric.cli;
 
 import io.wgfabric.agent.ExitNodeSelector;
 import io.wgfabric.agent.LeaveClient;
-import io.wgfabric.agent.LocalStatus;
+import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlException;
@@ -13,9 +13,9 @@ import io.wgfabric.cli.admin.NodeCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.OutputPrinter;
-import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
-import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.cli.support.FastArgParser;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.storage.IdentityStore;
@@ -75,7 +75,7 @@ final class PeerCommand {
         private @Nullable Path dataDir;
 
         NodeStore store() {
-            return new NodeStore(ClientOptions.resolveDataDir(dataDir));
+            return new NodeStore(ApiClientOptions.resolveDataDir(dataDir));
         }
 
         void readOptions(FastArgParser parser) {
@@ -126,17 +126,17 @@ final class PeerCommand {
 
         @Override
         public Integer call() throws IOException {
-            LocalStatus status = LocalStatus.read(runningNode == null ? nodeOptions.store() : runningNode)
+            LocalNodeStatus status = LocalNodeStatus.read(runningNode == null ? nodeOptions.store() : runningNode)
                     .withRoundTrips();
             printer.printValue(status, () -> format(status, Instant.now(), printer.isWide()));
             return 0;
         }
 
-        static String format(LocalStatus status, Instant now) {
+        static String format(LocalNodeStatus status, Instant now) {
             return format(status, now, false);
         }
 
-        private static String format(LocalStatus status, Instant now, boolean wide) {
+        private static String format(LocalNodeStatus status, Instant now, boolean wide) {
             StringBuilder out = new StringBuilder();
             out.append("Node ")
                     .append(status.name())
@@ -157,7 +157,7 @@ final class PeerCommand {
                 header.addAll(List.of("ID", "ROLE", "SLOT", "ADDRESSES"));
             }
             TextTable table = TextTable.of(header);
-            for (LocalStatus.PeerStatus peer : status.peers().stream()
+            for (LocalNodeStatus.PeerStatus peer : status.peers().stream()
                     .sorted(Comparator.comparing(each -> each.name().text()))
                     .toList()) {
                 List<Object> row = new ArrayList<>(List.of(
@@ -166,7 +166,8 @@ final class PeerCommand {
                         peer.via() == null ? "direct" : "via " + peer.via(),
                         peer.endpoint() == null ? "-" : peer.endpoint(),
                         peer.lastHandshake() == null ? "-" : formatAge(Duration.between(peer.lastHandshake(), now)),
-                        TableCells.bytes(peer.receivedBytes()) + "/" + TableCells.bytes(peer.sentBytes()),
+                        TableCellFormatter.bytes(peer.receivedBytes()) + "/"
+                                + TableCellFormatter.bytes(peer.sentBytes()),
                         peer.roundTripMillis() == null
                                 ? "-"
                                 : String.format(Locale.ROOT, "%.1fms", peer.roundTripMillis())));
@@ -180,7 +181,7 @@ final class PeerCommand {
                 table.row(row);
             }
             out.append(table);
-            LocalStatus.ExitNodeStatus exit = status.exit();
+            LocalNodeStatus.ExitNodeStatus exit = status.exit();
             if (exit != null) {
                 out.append("\nExit node ").append(exit.name() == null ? exit.node() : exit.name());
                 out.append(
@@ -265,7 +266,7 @@ final class PeerCommand {
                     .toList();
             List<String> advertised = new ArrayList<>(subnets);
             if (hub) {
-                LocalStatus.netmap(store, identity).pools().forEach(pool -> advertised.add(pool.toString()));
+                LocalNodeStatus.netmap(store, identity).pools().forEach(pool -> advertised.add(pool.toString()));
             }
             if (!withdraw && !advertised.isEmpty()) {
                 requireApprovedRoutesRetained(store, identity, advertised);
@@ -302,7 +303,7 @@ final class PeerCommand {
          */
         private static void requireApprovedRoutesRetained(
                 NodeStore store, IdentityStore.Identity identity, List<String> advertised) throws IOException {
-            List<String> withdrawn = LocalStatus.netmap(store, identity)
+            List<String> withdrawn = LocalNodeStatus.netmap(store, identity)
                     .member(identity.node())
                     .flatMap(self -> Optional.ofNullable(self.routes()))
                     .orElse(List.of())
@@ -361,7 +362,9 @@ final class PeerCommand {
         @Mixin
         private LocalNodeOptions nodeOptions = new LocalNodeOptions();
 
-        @Parameters(paramLabel = "on|off", description = "Whether the agent maintains the entries. Initially on.")
+        @Parameters(
+                paramLabel = "on|off",
+                description = "Whether the agent maintains node names in /etc/hosts: 'on' or 'off'. Initially on.")
         private String setting = "";
 
         @Override
@@ -429,7 +432,7 @@ final class PeerCommand {
         }
 
         private static void forceLeave(NodeStore store) throws IOException {
-            if (CommandServer.isListening(store.directory())) {
+            if (CliDelegationServer.isListening(store.directory())) {
                 throw new IOException("the agent is running and would bring the tunnel back"
                         + " up; stop it first: systemctl stop fabric-agent");
             }

@@ -8,22 +8,22 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.cli.admin.MeshCommand;
+import io.wgfabric.cli.admin.MeshSettingsCommand;
 import io.wgfabric.cli.admin.SealingKeyCommands;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.output.ErrorMessages;
 import io.wgfabric.cli.output.Terminal;
+import io.wgfabric.cli.support.AddressPoolOptions;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.cli.support.PassphraseOptions;
-import io.wgfabric.cli.support.PoolOptions;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.TokenIssuer.IssuedToken;
 import io.wgfabric.core.wire.TokenInfo;
 import io.wgfabric.javalin.http.RestServer;
-import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.NativeCryptoInstaller;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.manager.server.ServerEnvironment;
@@ -57,7 +57,7 @@ import picocli.CommandLine.Spec;
     ServerCommand.InitCommand.class,
     ServerCommand.JoinCommand.class,
     ServerCommand.RunCommand.class,
-    RecoverCommand.class,
+    RecoverQuorumCommand.class,
     ServerCommand.EraseCommand.class,
     SealingKeyCommands.PassphraseCommand.class,
     SealingKeyCommands.RotateCommand.class
@@ -94,11 +94,11 @@ final class ServerCommand {
         private PassphraseOptions passphrase = new PassphraseOptions();
 
         @Mixin
-        private LogOptions logOptions = new LogOptions();
+        private LoggingOptions logOptions = new LoggingOptions();
 
-        abstract FabricServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException;
+        abstract ManagerServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException;
 
-        abstract void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out);
+        abstract void printStartupMessage(ManagerServer server, ServerOptions serverOptions, PrintWriter out);
 
         /** Returns whether the process exits as soon as the manager has started. */
         boolean exitsAfterStart() {
@@ -114,7 +114,7 @@ final class ServerCommand {
             var unused = NativeCryptoInstaller.install();
             PrintWriter out = spec.commandLine().getOut();
             PrintWriter err = spec.commandLine().getErr();
-            FabricServer server =
+            ManagerServer server =
                     start(options, environment(err, options.replication()).withPassphrase(passphrase));
             if (exitsAfterStart()) {
                 try (server) {
@@ -126,7 +126,7 @@ final class ServerCommand {
             ManagerApiClientFactory.CachingClientProvider access =
                     new ManagerApiClientFactory.CachingClientProvider(options.dataDir());
             Runnable stopCommandServer =
-                    CommandServer.start(options.dataDir(), command -> shareClient(access, command));
+                    CliDelegationServer.start(options.dataDir(), command -> shareClient(access, command));
             Thread shutdownHook = new Thread(() -> stop(server, stopCommandServer), "fabric-stop");
             Runtime.getRuntime().addShutdownHook(shutdownHook);
             printStartupMessage(server, options, out);
@@ -180,7 +180,7 @@ final class ServerCommand {
          * Stops the manager and exits with status 0. A requested shutdown is not a failure, so this overrides the JVM's
          * signal exit status.
          */
-        private static void stop(FabricServer server, Runnable stopCommandServer) {
+        private static void stop(ManagerServer server, Runnable stopCommandServer) {
             stopCommandServer.run();
             server.close();
             System.out.flush();
@@ -200,12 +200,12 @@ final class ServerCommand {
             })
     static final class InitCommand extends ManagerLaunchCommand {
         @Mixin
-        private PoolOptions pools = new PoolOptions();
+        private AddressPoolOptions pools = new AddressPoolOptions();
 
         @Option(
                 names = "--topology",
                 paramLabel = "mesh|hub",
-                converter = MeshCommand.TopologyConverter.class,
+                converter = MeshSettingsCommand.TopologyConverter.class,
                 defaultValue = "mesh",
                 description = "Topology: mesh (a tunnel between every pair of nodes) or hub (hub-and-spoke through the"
                         + " managers). Change it later with 'fabric mesh set'. Default: ${DEFAULT-VALUE}.")
@@ -220,9 +220,9 @@ final class ServerCommand {
         }
 
         @Override
-        FabricServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
-            FabricServer server =
-                    FabricServer.init(serverOptions.dataDir(), serverOptions.settings(), pools.pools(), environment);
+        ManagerServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
+            ManagerServer server =
+                    ManagerServer.init(serverOptions.dataDir(), serverOptions.settings(), pools.pools(), environment);
             if (topology != Topology.MESH) {
                 var unused = server.fabric()
                         .submit(
@@ -237,7 +237,7 @@ final class ServerCommand {
         }
 
         @Override
-        void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out) {
+        void printStartupMessage(ManagerServer server, ServerOptions serverOptions, PrintWriter out) {
             ServerSettings settings = server.settings();
             out.println("Cluster "
                     + server.fabric().view().cluster().orElseThrow().id() + " is up. Its first manager is "
@@ -255,7 +255,7 @@ final class ServerCommand {
                     + "; anyone who can read it has full control of the cluster.");
         }
 
-        private static void printTokens(FabricServer server, PrintWriter out) {
+        private static void printTokens(ManagerServer server, PrintWriter out) {
             IssuedToken peer = issueToken(server, Role.PEER, 0);
             IssuedToken manager = issueToken(server, Role.MGMT, Limits.MAX_MANAGERS - 1);
             out.println("To add a peer (unlimited uses, expires " + peer.token().expires() + "):");
@@ -268,7 +268,7 @@ final class ServerCommand {
             out.println("    " + TokenInfo.joinCommand(Role.MGMT, manager.text()));
         }
 
-        private static IssuedToken issueToken(FabricServer server, Role role, int uses) {
+        private static IssuedToken issueToken(ManagerServer server, Role role, int uses) {
             return server.tokens()
                     .issue(
                             Actor.system("init"),
@@ -306,13 +306,13 @@ final class ServerCommand {
         }
 
         @Override
-        FabricServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
-            return FabricServer.join(
+        ManagerServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
+            return ManagerServer.join(
                     serverOptions.dataDir(), serverOptions.settings(), token, managerOption.addresses(), environment);
         }
 
         @Override
-        void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out) {
+        void printStartupMessage(ManagerServer server, ServerOptions serverOptions, PrintWriter out) {
             out.println("Manager " + server.self().name() + " has joined cluster "
                     + server.fabric().view().cluster().orElseThrow().id() + " as a voter.");
         }
@@ -334,12 +334,12 @@ final class ServerCommand {
         @Override
         public Integer call() throws IOException {
             Path dataDir = nodeOptions.store().directory();
-            String name = FabricServer.settings(dataDir).name();
+            String name = ManagerServer.settings(dataDir).name();
             if (!yes) {
                 throw new IOException(
                         "manager " + name + " may hold the last copy of the cluster state; back it up, then add --yes");
             }
-            FabricServer.erase(dataDir);
+            ManagerServer.erase(dataDir);
             nodeOptions
                     .out()
                     .println("Erased manager " + name + ". If the cluster still exists, run: fabric node remove "
@@ -362,17 +362,17 @@ final class ServerCommand {
         private ManagerAddressOption managerOption = new ManagerAddressOption();
 
         @Override
-        FabricServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
+        ManagerServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
             Path dataDir = serverOptions.dataDir();
-            return FabricServer.run(
+            return ManagerServer.run(
                     dataDir,
-                    serverOptions.applyTo(FabricServer.settings(dataDir)),
+                    serverOptions.applyTo(ManagerServer.settings(dataDir)),
                     managerOption.addresses(),
                     environment);
         }
 
         @Override
-        void printStartupMessage(FabricServer server, ServerOptions serverOptions, PrintWriter out) {
+        void printStartupMessage(ManagerServer server, ServerOptions serverOptions, PrintWriter out) {
             out.println("Manager " + server.self().name() + " is running at revision "
                     + server.fabric().view().revision() + ".");
         }

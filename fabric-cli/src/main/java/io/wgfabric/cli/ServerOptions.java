@@ -1,7 +1,7 @@
 package io.wgfabric.cli;
 
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.cli.support.HostName;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.manager.storage.HostPort;
@@ -107,7 +107,7 @@ final class ServerOptions {
     }
 
     Path dataDir() {
-        return ClientOptions.resolveDataDir(dataDir);
+        return ApiClientOptions.resolveDataDir(dataDir);
     }
 
     /** Returns the settings of a new manager. */

@@ -21,7 +21,7 @@ import io.wgfabric.api.security.Operator;
 import io.wgfabric.cli.admin.ClusterConfig;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.ApiRequests;
-import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,17 +60,17 @@ class ApplyCommandTest {
         clusters.close();
     }
 
-    private FabricServer bootstrap(String name) throws IOException {
-        FabricServer manager = clusters.init(name);
+    private ManagerServer bootstrap(String name) throws IOException {
+        ManagerServer manager = clusters.init(name);
         await().until(() -> manager.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
         return manager;
     }
 
-    private String run(FabricServer manager, int expectedExit, String... arguments) {
+    private String run(ManagerServer manager, int expectedExit, String... arguments) {
         List<String> args = new ArrayList<>(List.of(arguments));
         args.addAll(List.of(
                 "--data", clusters.dataDirectory(manager.settings().name()).toString()));
-        CommandResult result = CommandResult.execute(args.toArray(String[]::new));
+        CapturedCliResult result = CapturedCliResult.execute(args.toArray(String[]::new));
         assertEquals(expectedExit, result.exitCode(), result::toString);
         return result.out() + result.err();
     }
@@ -79,7 +79,7 @@ class ApplyCommandTest {
         return Files.writeString(root.resolve("fabric.yaml"), text).toString();
     }
 
-    private String apply(FabricServer manager, int expectedExit, String text) throws IOException {
+    private String apply(ManagerServer manager, int expectedExit, String text) throws IOException {
         return run(
                 manager,
                 expectedExit,
@@ -89,11 +89,11 @@ class ApplyCommandTest {
                 secretsDir(manager).toString());
     }
 
-    private Path secretsDir(FabricServer manager) {
+    private Path secretsDir(ManagerServer manager) {
         return root.resolve("secrets-" + manager.settings().name());
     }
 
-    private void join(FabricServer manager, String name, String token, String... advertised) throws IOException {
+    private void join(ManagerServer manager, String name, String token, String... advertised) throws IOException {
         NodeStore store = new NodeStore(root.resolve(manager.settings().name() + "-" + name));
         JoinClient.join(
                 store,
@@ -109,7 +109,7 @@ class ApplyCommandTest {
     }
 
     /** Applies a file, joins the example's nodes with the token that it created, and applies it again. */
-    private void provision(FabricServer manager, String text) throws IOException {
+    private void provision(ManagerServer manager, String text) throws IOException {
         String output = apply(manager, 0, text);
         assertTrue(output.contains("! node gw-1 has not joined yet\n"), output);
         String token = Files.readString(secretsDir(manager)
@@ -128,7 +128,7 @@ class ApplyCommandTest {
 
     @Test
     void applyIsIdempotentAndExportRoundTrips() throws IOException {
-        FabricServer first = bootstrap("m1");
+        ManagerServer first = bootstrap("m1");
         Revision before = first.fabric().view().revision();
         assertTrue(
                 run(first, 0, "apply", writeConfig(example), "--dry-run").endsWith("planned; nothing was changed.\n"));
@@ -144,20 +144,20 @@ class ApplyCommandTest {
                 ClusterConfig.read(Path.of(writeConfig(example))), ClusterConfig.read(Path.of(writeConfig(exported))));
         assertEquals(
                 0,
-                CommandResult.execute(
+                CapturedCliResult.execute(
                                 "status",
                                 "--context",
                                 secretsDir(first).resolve("grafana.json").toString())
                         .exitCode());
 
-        FabricServer second = bootstrap("other");
+        ManagerServer second = bootstrap("other");
         provision(second, exported);
         assertEquals(exported, run(second, 0, "export"));
     }
 
     @Test
     void replacesPresentSectionsAndKeepsOmittedOnes() throws IOException {
-        FabricServer manager = bootstrap("m1");
+        ManagerServer manager = bootstrap("m1");
         provision(manager, example);
         String reduced = """
                 reservations: {}
@@ -187,7 +187,7 @@ class ApplyCommandTest {
 
     @Test
     void invalidFileFailsWithoutChanges() throws IOException {
-        FabricServer manager = bootstrap("m1");
+        ManagerServer manager = bootstrap("m1");
         Revision before = manager.fabric().view().revision();
         String pool = "pools: [10.9.0.0/16]\n";
         Map<String, String> invalidConfigs = Map.of(

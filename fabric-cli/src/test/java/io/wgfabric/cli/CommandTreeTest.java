@@ -24,14 +24,14 @@ class CommandTreeTest {
         return extended;
     }
 
-    private static CommandResult run(CommandLine commandLine, String... args) {
+    private static CapturedCliResult run(CommandLine commandLine, String... args) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         int exit = commandLine
                 .setOut(new PrintWriter(out, true))
                 .setErr(new PrintWriter(err, true))
                 .execute(args);
-        return new CommandResult(exit, out.toString(), err.toString());
+        return new CapturedCliResult(exit, out.toString(), err.toString());
     }
 
     @Test

@@ -37,16 +37,16 @@ class ConfirmationPromptTest {
         System.setIn(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
     }
 
-    private CommandResult run(String... arguments) {
+    private CapturedCliResult run(String... arguments) {
         String[] args = new String[arguments.length + 2];
         System.arraycopy(arguments, 0, args, 0, arguments.length);
         args[arguments.length] = "--data";
         args[arguments.length + 1] = root.resolve("m1").toString();
-        return CommandResult.execute(args);
+        return CapturedCliResult.execute(args);
     }
 
     private String createOperator(String name) {
-        CommandResult result = run(
+        CapturedCliResult result = run(
                 "operator",
                 "create",
                 name,
@@ -65,7 +65,7 @@ class ConfirmationPromptTest {
             String alice = createOperator("alice");
 
             simulateInput("no\n");
-            CommandResult declined = run("operator", "revoke", alice);
+            CapturedCliResult declined = run("operator", "revoke", alice);
             assertEquals(1, declined.exitCode());
             assertEquals(
                     "Permanently revoke the credential of alice? [y/N] fabric: aborted; nothing was changed",
@@ -82,7 +82,7 @@ class ConfirmationPromptTest {
             assertEquals(
                     0, run("operator", "revoke", createOperator("bob"), "--yes").exitCode());
             System.clearProperty("fabric.terminal.in");
-            CommandResult script = run("operator", "revoke", createOperator("carol"));
+            CapturedCliResult script = run("operator", "revoke", createOperator("carol"));
             assertEquals(0, script.exitCode());
             assertEquals("", script.err());
         }
@@ -94,7 +94,7 @@ class ConfirmationPromptTest {
                 new String[] {"node remove web-1", "token revoke t-0123456789abc --cascade", "operator revoke alice"}) {
             simulateInput("n\n");
 
-            CommandResult result = run(line.split(" ", -1));
+            CapturedCliResult result = run(line.split(" ", -1));
 
             assertEquals(1, result.exitCode(), line);
             assertTrue(result.err().endsWith("? [y/N] fabric: aborted; nothing was changed\n"), result.err());

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,10 +35,10 @@ class ContextCommandTest {
     private static TestCluster clusters;
 
     @SuppressWarnings("NullAway.Init")
-    private static FabricServer berlinManager;
+    private static ManagerServer berlinManager;
 
     @SuppressWarnings("NullAway.Init")
-    private static FabricServer parisManager;
+    private static ManagerServer parisManager;
 
     @BeforeAll
     static void start() throws Exception {
@@ -66,8 +66,8 @@ class ContextCommandTest {
         return root.resolve(manager).resolve("operator.json").toString();
     }
 
-    private static CommandResult runSuccessfully(String... arguments) {
-        CommandResult result = CommandResult.execute(arguments);
+    private static CapturedCliResult runSuccessfully(String... arguments) {
+        CapturedCliResult result = CapturedCliResult.execute(arguments);
         assertEquals(0, result.exitCode(), result.err());
         return result;
     }
@@ -130,25 +130,25 @@ class ContextCommandTest {
 
         assertFalse(Files.exists(home.resolve("fabric/contexts/berlin.json")));
         assertEquals("[ ]\n", runSuccessfully("context", "list", "-o", "json").out());
-        assertEquals(1, CommandResult.execute("context", "use", "berlin").exitCode());
+        assertEquals(1, CapturedCliResult.execute("context", "use", "berlin").exitCode());
     }
 
     @Test
     void errorsSuggestNextStep() throws Exception {
         runSuccessfully("context", "add", "berlin", "--file", credentialFile("b1"));
 
-        assertTrue(CommandResult.execute("context", "add", "berlin", "--file", credentialFile("p1"))
+        assertTrue(CapturedCliResult.execute("context", "add", "berlin", "--file", credentialFile("p1"))
                 .err()
                 .contains("'fabric context remove berlin'"));
         assertEquals(
                 2,
-                CommandResult.execute("context", "add", "../up", "--file", credentialFile("b1"))
+                CapturedCliResult.execute("context", "add", "../up", "--file", credentialFile("b1"))
                         .exitCode());
         Path corrupt = Files.writeString(home.resolve("corrupt.json"), "{");
-        assertTrue(CommandResult.execute("context", "add", "x", "--file", corrupt.toString())
+        assertTrue(CapturedCliResult.execute("context", "add", "x", "--file", corrupt.toString())
                 .err()
                 .contains("is not a valid operator file"));
-        assertTrue(CommandResult.execute("context", "use", "nowhere")
+        assertTrue(CapturedCliResult.execute("context", "use", "nowhere")
                 .err()
                 .contains("not found; see 'fabric context list'"));
     }

@@ -21,13 +21,13 @@ class DoctorCommandTest {
     @SuppressWarnings("NullAway.Init")
     private Path root;
 
-    private CommandResult run(String... extraArguments) {
+    private CapturedCliResult run(String... extraArguments) {
         String[] args = new String[extraArguments.length + 3];
         args[0] = "doctor";
         args[1] = "--data";
         args[2] = root.resolve("m1").toString();
         System.arraycopy(extraArguments, 0, args, 3, extraArguments.length);
-        return CommandResult.execute(args);
+        return CapturedCliResult.execute(args);
     }
 
     @Test
@@ -35,18 +35,18 @@ class DoctorCommandTest {
         try (TestCluster cluster = new TestCluster(root)) {
             cluster.init("m1");
 
-            CommandResult healthy = run();
+            CapturedCliResult healthy = run();
             assertEquals(0, healthy.exitCode(), healthy.out());
             assertTrue(healthy.out().endsWith("No problems found.\n"), healthy.out());
 
             Path key = root.resolve("m1/sealing.key");
             Files.setPosixFilePermissions(root.resolve("m1"), PosixFilePermissions.fromString("rwxr-xr-x"));
-            CommandResult warned = run();
+            CapturedCliResult warned = run();
             assertEquals(0, warned.exitCode(), "a warning must not fail the command");
             assertTrue(warned.out().endsWith("0 failed, 1 with warnings.\n"), warned.out());
 
             Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw----r--"));
-            CommandResult failed = run("-o", "json");
+            CapturedCliResult failed = run("-o", "json");
             assertEquals(1, failed.exitCode());
             JsonNode row = Json.mapper()
                     .readTree(failed.out())

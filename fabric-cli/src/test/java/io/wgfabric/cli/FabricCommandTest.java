@@ -8,7 +8,7 @@ import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -43,7 +43,7 @@ class FabricCommandTest {
     private static TestCluster cluster;
 
     @SuppressWarnings("NullAway.Init")
-    private static FabricServer server;
+    private static ManagerServer server;
 
     @BeforeAll
     static void start() throws Exception {
@@ -182,12 +182,12 @@ class FabricCommandTest {
     @Test
     void eraseRequiresYesAndStoppedManager() throws Exception {
         Path data = cluster.dataDirectory("erased");
-        FabricServer manager = cluster.init("erased");
+        ManagerServer manager = cluster.init("erased");
         assertEquals(
                 1, run("server", "erase", "--data", data.toString(), "--yes").exit());
         manager.close();
         assertEquals(1, run("server", "erase", "--data", data.toString()).exit());
-        assertTrue(FabricServer.exists(data));
+        assertTrue(ManagerServer.exists(data));
 
         assertEquals(
                 0, run("server", "erase", "--data", data.toString(), "--yes").exit());

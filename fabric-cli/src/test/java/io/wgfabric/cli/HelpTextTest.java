@@ -36,10 +36,10 @@ class HelpTextTest {
     @Test
     @ResourceLock(Resources.SYSTEM_PROPERTIES)
     void colorsHelpOnlyOnTerminal() {
-        assertFalse(CommandResult.execute("--help").out().contains("\u001b"));
+        assertFalse(CapturedCliResult.execute("--help").out().contains("\u001b"));
         System.setProperty("fabric.terminal", "true");
         try {
-            assertTrue(CommandResult.execute("--help").out().contains("\u001b"));
+            assertTrue(CapturedCliResult.execute("--help").out().contains("\u001b"));
         } finally {
             System.clearProperty("fabric.terminal");
         }

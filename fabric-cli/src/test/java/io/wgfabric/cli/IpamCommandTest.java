@@ -3,7 +3,7 @@ package io.wgfabric.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.LocalStatus;
+import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -11,7 +11,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -42,7 +42,7 @@ class IpamCommandTest {
     @BeforeAll
     static void start() throws Exception {
         cluster = new TestCluster(root);
-        FabricServer server = cluster.init("m1");
+        ManagerServer server = cluster.init("m1");
         managerAddress = server.self().addresses().get(0);
     }
 
@@ -123,7 +123,7 @@ class IpamCommandTest {
 
     @Test
     void peerStatusShowsWarnings() {
-        LocalStatus status = new LocalStatus(
+        LocalNodeStatus status = new LocalNodeStatus(
                 ClusterId.of(1),
                 NodeId.of(1),
                 new NodeName("p1"),

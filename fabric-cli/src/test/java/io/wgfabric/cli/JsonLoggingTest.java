@@ -14,7 +14,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.logging.JsonLogFormatter;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -94,7 +94,7 @@ class JsonLoggingTest {
     @Test
     void joinRequestIdMatchesAcrossAgentManagerAndAuditLogs() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer server = cluster.init("m1");
+            ManagerServer server = cluster.init("m1");
             String token = TestCluster.issueToken(server, Role.PEER, 1);
             Level previousLevel = FABRIC_LOGGER.getLevel();
             FABRIC_LOGGER.setLevel(Level.INFO);
@@ -117,7 +117,7 @@ class JsonLoggingTest {
                         ControlException.class,
                         () -> JoinClient.join(new NodeStore(root.resolve("p2")), joinParameters(token, "web-2")));
 
-                CommandResult audit = CommandResult.execute(
+                CapturedCliResult audit = CapturedCliResult.execute(
                         "audit", "-o", "json", "--data", root.resolve("m1").toString());
                 assertTrue(agentRequestId.startsWith("join:"), agentRequestId);
                 assertEquals(agentRequestId, managerRequestId);
@@ -131,7 +131,7 @@ class JsonLoggingTest {
         }
     }
 
-    private static String outcome(CommandResult audit, String requestId) {
+    private static String outcome(CapturedCliResult audit, String requestId) {
         return Json.mapper()
                 .readTree(audit.out())
                 .valueStream()
@@ -165,8 +165,10 @@ class JsonLoggingTest {
     @Test
     void logFormatMustBeTextOrJson() {
         assertEquals(
-                2, CommandResult.execute("peer", "run", "--log-format", "xml").exitCode());
-        CommandResult result = CommandResult.execute("peer", "run", "--data", root.toString(), "--log-format", "json");
+                2,
+                CapturedCliResult.execute("peer", "run", "--log-format", "xml").exitCode());
+        CapturedCliResult result =
+                CapturedCliResult.execute("peer", "run", "--data", root.toString(), "--log-format", "json");
         ConsoleLogging.configure(Level.INFO, false);
         assertEquals(1, result.exitCode());
         assertEquals("", result.err(), "the error should go to the log instead");

@@ -3,7 +3,7 @@ package io.wgfabric.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.LocalStatus;
+import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -13,7 +13,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.InterfaceSlot;
-import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TableCellFormatter;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +24,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PeerStatusTest {
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
-    private static LocalStatus.PeerStatus peer(String name, int number, @Nullable String via) {
-        return new LocalStatus.PeerStatus(
+    private static LocalNodeStatus.PeerStatus peer(String name, int number, @Nullable String via) {
+        return new LocalNodeStatus.PeerStatus(
                 NodeId.of(number),
                 new NodeName(name),
                 Role.PEER,
@@ -39,8 +39,9 @@ class PeerStatusTest {
                 0.42);
     }
 
-    private static LocalStatus status(LocalStatus.@Nullable ExitNodeStatus exit, LocalStatus.PeerStatus... peers) {
-        return new LocalStatus(
+    private static LocalNodeStatus status(
+            LocalNodeStatus.@Nullable ExitNodeStatus exit, LocalNodeStatus.PeerStatus... peers) {
+        return new LocalNodeStatus(
                 ClusterId.of(1),
                 NodeId.of(1),
                 new NodeName("p1"),
@@ -57,7 +58,7 @@ class PeerStatusTest {
 
     @Test
     void showsPathOfEachPeerWithinEightyColumns() {
-        LocalStatus status = status(null, peer("web-1", 2, null), peer("web-2", 3, "hub-1"));
+        LocalNodeStatus status = status(null, peer("web-1", 2, null), peer("web-2", 3, "hub-1"));
         List<String> lines =
                 PeerCommand.StatusCommand.format(status, NOW).lines().skip(3).toList();
         assertEquals(
@@ -72,10 +73,10 @@ class PeerStatusTest {
     @Test
     void showsExitNodeAndItsReachability() {
         NodeId exit = NodeId.of(7);
-        LocalStatus reachable =
-                status(new LocalStatus.ExitNodeStatus(exit, new NodeName("gw-1"), List.of(Prefix.parse("0.0.0.0/0"))));
+        LocalNodeStatus reachable = status(
+                new LocalNodeStatus.ExitNodeStatus(exit, new NodeName("gw-1"), List.of(Prefix.parse("0.0.0.0/0"))));
         assertTrue(PeerCommand.StatusCommand.format(reachable, NOW).endsWith("\nExit node gw-1 routes 0.0.0.0/0\n"));
-        LocalStatus unreachable = status(new LocalStatus.ExitNodeStatus(exit, null, List.of()));
+        LocalNodeStatus unreachable = status(new LocalNodeStatus.ExitNodeStatus(exit, null, List.of()));
         assertTrue(PeerCommand.StatusCommand.format(unreachable, NOW)
                 .contains("\nExit node " + exit + " is unreachable: "));
     }
@@ -92,6 +93,6 @@ class PeerStatusTest {
         "5000000000, 5.0G"
     })
     void formatsByteCountsInFourCharacters(long count, String text) {
-        assertEquals(text, TableCells.bytes(count));
+        assertEquals(text, TableCellFormatter.bytes(count));
     }
 }

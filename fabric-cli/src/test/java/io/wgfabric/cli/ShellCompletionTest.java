@@ -56,7 +56,7 @@ class ShellCompletionTest {
 
     @BeforeEach
     void writeScript() throws IOException {
-        CommandResult result = CommandResult.execute("completion", "bash");
+        CapturedCliResult result = CapturedCliResult.execute("completion", "bash");
         assertEquals(0, result.exitCode(), result.err());
         script = Files.writeString(tempDir.resolve("fabric"), result.out());
     }
@@ -128,7 +128,7 @@ class ShellCompletionTest {
     @Test
     @Tag("host")
     void zshCompletesCommandsOptionsAndValues() throws Exception {
-        CommandResult result = CommandResult.execute("completion", "zsh");
+        CapturedCliResult result = CapturedCliResult.execute("completion", "zsh");
         assertEquals(0, result.exitCode(), result.err());
         Files.writeString(script, result.out());
         assertTrue(Files.isExecutable(ZSH), ZSH + " not found: install the package zsh");
@@ -161,6 +161,6 @@ class ShellCompletionTest {
 
     @Test
     void rejectsUnsupportedShell() {
-        assertEquals(2, CommandResult.execute("completion", "fish").exitCode());
+        assertEquals(2, CapturedCliResult.execute("completion", "fish").exitCode());
     }
 }

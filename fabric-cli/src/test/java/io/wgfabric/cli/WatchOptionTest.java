@@ -54,7 +54,7 @@ class WatchOptionTest {
                 int before = tokenCounts(out).get(0);
                 assertEquals(
                         0,
-                        CommandResult.execute("token", "create", "--role", "peer", "--data", dataDir)
+                        CapturedCliResult.execute("token", "create", "--role", "peer", "--data", dataDir)
                                 .exitCode());
                 Awaitility.await()
                         .atMost(Duration.ofSeconds(60))

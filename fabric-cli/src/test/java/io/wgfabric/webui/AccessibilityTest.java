@@ -33,12 +33,12 @@ class AccessibilityTest {
     private static Path root;
 
     @SuppressWarnings("NullAway.Init")
-    private static WebUiCluster fabric;
+    private static BrowserTestCluster fabric;
 
     @BeforeAll
     static void start() throws Exception {
         PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
-        fabric = new WebUiCluster(
+        fabric = new BrowserTestCluster(
                 root,
                 1,
                 (name, self, other, id) ->
@@ -66,17 +66,20 @@ class AccessibilityTest {
     private static void assertAccessible(HeadlessBrowser.DisplayProfile display) {
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
             List<String> violations = new ArrayList<>();
-            Page page = WebUiActions.open(browser, display, fabric.port());
+            Page page = BrowserTestActions.open(browser, display, fabric.port());
             violations.addAll(HeadlessBrowser.accessibilityViolations(page));
-            WebUiActions.signIn(page, fabric.adminFile());
-            for (String view : WebUiActions.VIEWS) {
-                WebUiActions.navigate(page, view);
+            BrowserTestActions.signIn(page, fabric.adminFile());
+            for (String view : BrowserTestActions.VIEWS) {
+                BrowserTestActions.navigate(page, view);
                 assertThat(page.locator("main table").first()).isVisible();
                 HeadlessBrowser.accessibilityViolations(page)
                         .forEach(violation -> violations.add(view + ": " + violation));
             }
-            WebUiActions.navigate(page, "Nodes");
-            WebUiActions.row(page, "p1").getByRole(AriaRole.BUTTON).first().click();
+            BrowserTestActions.navigate(page, "Nodes");
+            BrowserTestActions.row(page, "p1")
+                    .getByRole(AriaRole.BUTTON)
+                    .first()
+                    .click();
             HeadlessBrowser.accessibilityViolations(page).forEach(violation -> violations.add("dialog: " + violation));
             assertEquals(List.of(), violations);
             assertEquals(List.of(), browser.consoleErrors());
@@ -102,7 +105,7 @@ class AccessibilityTest {
     @Test
     void detectsInjectedViolations() {
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
-            Page page = WebUiActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
+            Page page = BrowserTestActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
             page.evaluate("() => document.querySelector('main').append(document.createElement('img'))");
             List<String> violations = HeadlessBrowser.accessibilityViolations(page);
             assertEquals(1, violations.size(), violations.toString());
@@ -132,7 +135,7 @@ class AccessibilityTest {
     @Test
     void supportsKeyboardOnlyNavigation() throws Exception {
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
-            Page page = WebUiActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
+            Page page = BrowserTestActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
             assertThat(page.getByLabel("Or paste a credential")).isFocused();
             page.keyboard()
                     .insertText(Json.mapper()
@@ -140,16 +143,16 @@ class AccessibilityTest {
                             .path("credential")
                             .asString(""));
             page.keyboard().press("Enter");
-            assertThat(WebUiActions.heading(page, "Overview")).isVisible();
+            assertThat(BrowserTestActions.heading(page, "Overview")).isVisible();
 
             tabTo(page, "nav a[href='#tokens']");
             page.keyboard().press("Enter");
-            assertThat(WebUiActions.heading(page, "Tokens")).isVisible();
+            assertThat(BrowserTestActions.heading(page, "Tokens")).isVisible();
             tabTo(page, "#tags");
             page.keyboard().type("by-keyboard");
             page.keyboard().press("Enter");
             assertThat(page.locator(".joinline")).hasText(Pattern.compile("fabric peer join --token \\S{100,}"));
-            assertThat(WebUiActions.button(page, "Copy")).isFocused();
+            assertThat(BrowserTestActions.button(page, "Copy")).isFocused();
             page.keyboard().press("Tab");
             page.keyboard().press("Enter");
             assertThat(page.locator(".joinline")).hasCount(0);

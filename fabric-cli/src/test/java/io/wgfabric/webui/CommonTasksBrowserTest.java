@@ -48,7 +48,7 @@ class CommonTasksBrowserTest {
     private Path root;
 
     @SuppressWarnings("NullAway.Init")
-    private WebUiCluster fabric;
+    private BrowserTestCluster fabric;
 
     @SuppressWarnings("NullAway.Init")
     private Page page;
@@ -56,14 +56,14 @@ class CommonTasksBrowserTest {
     private final Map<String, Object> clicks = new LinkedHashMap<>();
 
     private void runTask(String name, Executable steps) throws Throwable {
-        WebUiActions.navigate(page, "Overview");
+        BrowserTestActions.navigate(page, "Overview");
         page.evaluate("() => { window.clicks = 0; }");
         steps.execute();
         clicks.put(name, page.evaluate("() => window.clicks"));
     }
 
     private void confirm(String action) {
-        WebUiActions.button(page.locator("#dialog"), action).click();
+        BrowserTestActions.button(page.locator("#dialog"), action).click();
     }
 
     private FabricView state() {
@@ -74,9 +74,9 @@ class CommonTasksBrowserTest {
     void tasksTakeAtMostThreeClicksAndViewsFitAllWidths() throws Throwable {
         PlaywrightAssertions.setDefaultAssertionTimeout(60_000);
         try (HeadlessBrowser browser = new HeadlessBrowser();
-                WebUiCluster started = new WebUiCluster(root, 1)) {
+                BrowserTestCluster started = new BrowserTestCluster(root, 1)) {
             fabric = started;
-            page = WebUiActions.signIn(
+            page = BrowserTestActions.signIn(
                     browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
             page.evaluate(CLICK_COUNTER_SCRIPT);
 
@@ -96,7 +96,7 @@ class CommonTasksBrowserTest {
 
     private void runNodeTasks() throws Throwable {
         runTask("add a node", () -> {
-            WebUiActions.button(page, "Add node").click();
+            BrowserTestActions.button(page, "Add node").click();
             confirm("Generate command");
             String joinCommand = page.locator(".joinline").innerText();
             fabric.nodes.join("web-1", joinCommand.substring(joinCommand.lastIndexOf(' ') + 1));
@@ -104,9 +104,9 @@ class CommonTasksBrowserTest {
             assertThat(page.locator(".joinline")).hasCount(0);
         });
         runTask("add a device", () -> {
-            WebUiActions.button(page, "Add device").click();
+            BrowserTestActions.button(page, "Add device").click();
             page.getByLabel("Name", new Page.GetByLabelOptions().setExact(true)).fill("phone-1");
-            WebUiActions.button(page, "Add device").click();
+            BrowserTestActions.button(page, "Add device").click();
             assertThat(page.locator("img.qr")).isVisible();
         });
         runTask("approve a node", () -> {
@@ -121,27 +121,29 @@ class CommonTasksBrowserTest {
                             .toCompletableFuture()
                             .join()
                             .text());
-            WebUiActions.button(page.locator(".trouble"), "Approve").click();
+            BrowserTestActions.button(page.locator(".trouble"), "Approve").click();
             confirm("Approve");
             assertThat(page.locator("main")).containsText("All nodes are healthy");
         });
         runTask("rename and tag", () -> {
-            WebUiActions.navigate(page, "Nodes");
-            WebUiActions.button(WebUiActions.row(page, "web-1"), "Edit").click();
+            BrowserTestActions.navigate(page, "Nodes");
+            BrowserTestActions.button(BrowserTestActions.row(page, "web-1"), "Edit")
+                    .click();
             page.locator("#node-name").fill("a-web-server-with-a-rather-long-name-1");
             page.locator("#node-tags").fill("web, eu-central");
             confirm("Save");
-            assertThat(WebUiActions.row(page, "a-web-server")).containsText("eu-central");
+            assertThat(BrowserTestActions.row(page, "a-web-server")).containsText("eu-central");
         });
         runTask("quarantine a node", () -> {
-            WebUiActions.navigate(page, "Nodes");
-            WebUiActions.button(WebUiActions.row(page, "phone-1"), "Quarantine").click();
+            BrowserTestActions.navigate(page, "Nodes");
+            BrowserTestActions.button(BrowserTestActions.row(page, "phone-1"), "Quarantine")
+                    .click();
             page.getByLabel("Reason").fill("lost");
             confirm("Quarantine");
-            assertThat(WebUiActions.row(page, "phone-1")).containsText("quarantined");
+            assertThat(BrowserTestActions.row(page, "phone-1")).containsText("quarantined");
         });
         runTask("remove a node", () -> {
-            WebUiActions.button(page.locator(".trouble"), "Remove").click();
+            BrowserTestActions.button(page.locator(".trouble"), "Remove").click();
             confirm("Remove");
             page.waitForCondition(() -> state().node(new NodeName("phone-1")).isEmpty());
         });
@@ -151,41 +153,41 @@ class CommonTasksBrowserTest {
         runTask("approve a route", () -> {
             NodeId router = state().node(new NodeName("gw-1")).orElseThrow().id();
             fabric.submit(new InternalCommand.OfferRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
-            WebUiActions.navigate(page, "Routes");
-            Locator route = WebUiActions.row(page, "192.168.7.0/24");
-            WebUiActions.button(route, "Approve").click();
+            BrowserTestActions.navigate(page, "Routes");
+            Locator route = BrowserTestActions.row(page, "192.168.7.0/24");
+            BrowserTestActions.button(route, "Approve").click();
             confirm("Approve");
             assertThat(route).containsText("approved");
         });
         runTask("add a DNS record", () -> {
-            WebUiActions.navigate(page, "DNS");
+            BrowserTestActions.navigate(page, "DNS");
             page.locator("#name").fill("printer");
             page.locator("#target").fill("192.168.7.9");
-            WebUiActions.button(page, "Add record").click();
-            assertThat(WebUiActions.row(page, "printer")).containsText("192.168.7.9");
+            BrowserTestActions.button(page, "Add record").click();
+            assertThat(BrowserTestActions.row(page, "printer")).containsText("192.168.7.9");
         });
         runTask("set the policy", () -> {
-            WebUiActions.navigate(page, "Access policy");
+            BrowserTestActions.navigate(page, "Access policy");
             page.getByLabel("Policy (JSON)").fill("{\"rules\":[{\"from\":[\"tag:web\"],\"to\":[\"*\"]}]}");
-            WebUiActions.button(page, "Apply").click();
+            BrowserTestActions.button(page, "Apply").click();
             confirm("Apply");
-            assertThat(WebUiActions.row(page, "tag:web")).isVisible();
+            assertThat(BrowserTestActions.row(page, "tag:web")).isVisible();
         });
     }
 
     private void runClusterTasks() throws Throwable {
         runTask("change the topology", () -> {
-            WebUiActions.navigate(page, "Settings");
-            WebUiActions.button(page, "Edit mesh settings").click();
+            BrowserTestActions.navigate(page, "Settings");
+            BrowserTestActions.button(page, "Edit mesh settings").click();
             page.getByLabel("Topology").selectOption("hub");
             confirm("Save");
             page.waitForCondition(
                     () -> state().cluster().orElseThrow().meshSettings().topology() == Topology.HUB);
         });
         runTask("add an operator", () -> {
-            WebUiActions.navigate(page, "Operators");
+            BrowserTestActions.navigate(page, "Operators");
             page.locator("#name").fill("alice");
-            Download file = page.waitForDownload(WebUiActions.button(page, "Add operator")::click);
+            Download file = page.waitForDownload(BrowserTestActions.button(page, "Add operator")::click);
             assertEquals(
                     "alice",
                     ManagerApiClientFactory.forOperator(file.path())
@@ -193,16 +195,16 @@ class CommonTasksBrowserTest {
                             .name());
         });
         runTask("back up", () -> {
-            WebUiActions.navigate(page, "Settings");
-            Download file = page.waitForDownload(WebUiActions.button(page, "Download backup")::click);
+            BrowserTestActions.navigate(page, "Settings");
+            Download file = page.waitForDownload(BrowserTestActions.button(page, "Download backup")::click);
             assertTrue(Files.size(file.path()) > 1_000);
         });
     }
 
     private List<String> overflowingViews() {
         List<String> overflows = new ArrayList<>();
-        for (String view : WebUiActions.VIEWS) {
-            WebUiActions.navigate(page, view);
+        for (String view : BrowserTestActions.VIEWS) {
+            BrowserTestActions.navigate(page, view);
             for (int width : new int[] {2560, 1360, 1030, 768, 360}) {
                 page.setViewportSize(width, 900);
                 Object overflowing = page.evaluate(OVERFLOW_SCRIPT);

@@ -54,7 +54,7 @@ class DashboardQueriesTest {
     private int port;
 
     /** Writes the shipped Prometheus configuration, adapted to the test's addresses, files and intervals. */
-    private Path writeConfig(WebUiCluster fixture) throws IOException {
+    private Path writeConfig(BrowserTestCluster fixture) throws IOException {
         JsonNode viewer = Json.mapper().readTree(Files.readAllBytes(fixture.createOperator(AccessLevel.VIEWER)));
         Path credential = Files.writeString(
                 root.resolve("credential"), viewer.path("credential").asString());
@@ -128,7 +128,7 @@ class DashboardQueriesTest {
     }
 
     /** Triggers two otherwise rare events: a successful join and a rejected join. */
-    private static void triggerJoinEvents(WebUiCluster fixture, String token, int round) throws IOException {
+    private static void triggerJoinEvents(BrowserTestCluster fixture, String token, int round) throws IOException {
         fixture.nodes.join("web-" + round, token);
         try {
             fixture.nodes.join("nobody-" + round, token.substring(0, token.length() - 4) + "AAAA");
@@ -151,7 +151,7 @@ class DashboardQueriesTest {
     }
 
     /** Waits until every query has returned data, while nodes join and one keeps a watch stream open like an agent. */
-    private void awaitData(WebUiCluster fixture, Set<String> queries) throws IOException, InterruptedException {
+    private void awaitData(BrowserTestCluster fixture, Set<String> queries) throws IOException, InterruptedException {
         String token = fixture.createToken(1000);
         fixture.nodes.join("listener", token);
         NodeStore watcher = new NodeStore(root.resolve("managers/nodes/listener"));
@@ -172,7 +172,7 @@ class DashboardQueriesTest {
         }
     }
 
-    private void assertAlertsWork(WebUiCluster fixture) throws IOException, InterruptedException {
+    private void assertAlertsWork(BrowserTestCluster fixture) throws IOException, InterruptedException {
         List<String> unhealthy = queryApi("rules")
                 .path("groups")
                 .path(0)
@@ -192,7 +192,7 @@ class DashboardQueriesTest {
 
     @Test
     void everyPanelAndAlertHasData() throws Exception {
-        try (WebUiCluster fixture = new WebUiCluster(root.resolve("managers"), 3)) {
+        try (BrowserTestCluster fixture = new BrowserTestCluster(root.resolve("managers"), 3)) {
             Process prometheus = startPrometheus(writeConfig(fixture));
             try {
                 await().atMost(TIMEOUT)

@@ -48,21 +48,21 @@ class KeycloakSignInTest {
     private static Path root;
 
     @SuppressWarnings("NullAway.Init")
-    private static WebUiCluster fabric;
+    private static BrowserTestCluster fabric;
 
     @SuppressWarnings("NullAway.Init")
-    private static KeycloakServer keycloak;
+    private static KeycloakTestServer keycloak;
 
     @BeforeAll
     static void start() throws IOException {
         PlaywrightAssertions.setDefaultAssertionTimeout(60_000);
         System.setProperty("fabric.home", root.resolve("contexts").toString());
-        fabric = new WebUiCluster(root, 2);
-        keycloak = new KeycloakServer(root, fabric.port());
+        fabric = new BrowserTestCluster(root, 2);
+        keycloak = new KeycloakTestServer(root, fabric.port());
         Path file = Files.writeString(
                 root.resolve("fabric.yaml"),
                 "signIn: {issuer: '%s', client: %s, roles: {network: admin, developers: viewer}, recheckSeconds: %d}"
-                        .formatted(keycloak.issuer("staff"), KeycloakServer.CLIENT, RECHECK_INTERVAL.toSeconds()));
+                        .formatted(keycloak.issuer("staff"), KeycloakTestServer.CLIENT, RECHECK_INTERVAL.toSeconds()));
         assertEquals(
                 "+ sign-in\n1 change applied.\n",
                 run("apply", file.toString(), "--context", fabric.adminFile().toString()));
@@ -91,15 +91,15 @@ class KeycloakSignInTest {
     }
 
     private static Page signIn(HeadlessBrowser browser, String user) {
-        Page page = WebUiActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
-        WebUiActions.button(page, "Sign in with 127.0.0.1").click();
+        Page page = BrowserTestActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
+        BrowserTestActions.button(page, "Sign in with 127.0.0.1").click();
         enterPassword(page, user);
         return page;
     }
 
     /** Runs the login command shown on the sign-in page and approves it in a browser. */
     private static String signInTerminal(HeadlessBrowser browser, String user) {
-        Page page = WebUiActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
+        Page page = BrowserTestActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
         String[] loginArguments = page.locator(".joinline")
                 .textContent()
                 .replaceFirst("^fabric ", "")
@@ -130,17 +130,17 @@ class KeycloakSignInTest {
             await().during(RECHECK_INTERVAL.plus(UI_POLL_MARGIN))
                     .pollInterval(Duration.ofSeconds(1))
                     .until(() -> run("status").startsWith("Cluster"));
-            WebUiActions.button(page, "Add node").click();
-            WebUiActions.button(page, "Generate command").click();
-            WebUiActions.button(page, "Done").click();
-            WebUiActions.navigate(page, "Audit log");
-            assertThat(WebUiActions.row(page, "admin:alice")).containsText("create-token");
+            BrowserTestActions.button(page, "Add node").click();
+            BrowserTestActions.button(page, "Generate command").click();
+            BrowserTestActions.button(page, "Done").click();
+            BrowserTestActions.navigate(page, "Audit log");
+            assertThat(BrowserTestActions.row(page, "admin:alice")).containsText("create-token");
 
             keycloak.disableUser("alice");
             long disabledAt = System.nanoTime();
             await().until(() -> run("status").contains("sign in again with 'fabric operator login'"));
             Duration cliDelay = Duration.ofNanos(System.nanoTime() - disabledAt);
-            assertThat(WebUiActions.heading(page, "Sign in")).isVisible();
+            assertThat(BrowserTestActions.heading(page, "Sign in")).isVisible();
             Duration uiDelay = Duration.ofNanos(System.nanoTime() - disabledAt);
             System.out.println("Sessions ended after disabling the user: CLI in " + cliDelay + ", web UI in " + uiDelay
                     + "; " + run("status"));
@@ -170,7 +170,7 @@ class KeycloakSignInTest {
 
     @Test
     void rejectsForgedForeignAndExpiredTokens() throws Exception {
-        String genuine = keycloak.idToken("staff", KeycloakServer.CLIENT, "bob");
+        String genuine = keycloak.idToken("staff", KeycloakTestServer.CLIENT, "bob");
         assertTrue(callSecondManager(genuine, "GET", "/v1/session").contains("\"access\":\"viewer\""));
         assertEquals(
                 403,
@@ -183,8 +183,8 @@ class KeycloakSignInTest {
         SignedJWT forged = new SignedJWT(parsed.getHeader(), parsed.getJWTClaimsSet());
         forged.sign(new RSASSASigner(new RSAKeyGenerator(2048).generate()));
         assertRejected("is not signed", forged.serialize());
-        assertRejected("is not signed", keycloak.idToken("others", KeycloakServer.CLIENT, "bob"));
-        assertRejected("issued for another client", keycloak.idToken("staff", KeycloakServer.OTHER_CLIENT, "bob"));
+        assertRejected("is not signed", keycloak.idToken("others", KeycloakTestServer.CLIENT, "bob"));
+        assertRejected("issued for another client", keycloak.idToken("staff", KeycloakTestServer.OTHER_CLIENT, "bob"));
 
         Instant expiry = parsed.getJWTClaimsSet().getIssueTime().toInstant().plus(RECHECK_INTERVAL);
         await().until(() -> Instant.now().isAfter(expiry));

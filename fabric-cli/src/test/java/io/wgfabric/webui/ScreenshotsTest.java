@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Captures the screenshots for {@code docs/WEB.md} and checks their file size. {@code -Dui.screenshots=DIR} sets the
- * output directory. See {@link WebUiCluster} for the cluster that they show.
+ * output directory. See {@link BrowserTestCluster} for the cluster that they show.
  */
 @Timeout(600)
 @Tag("browser")
@@ -119,13 +119,13 @@ class ScreenshotsTest {
         return ((hash ^ (hash >>> 29)) * 0xBF58476D1CE4E5B9L) >>> 4;
     }
 
-    private static NodeId relay(WebUiCluster fabric) {
+    private static NodeId relay(BrowserTestCluster fabric) {
         return fabric.managers.get(0).self().id();
     }
 
-    private WebUiCluster startCluster(String name, int managers) throws IOException {
-        WebUiCluster[] holder = new WebUiCluster[1];
-        holder[0] = new WebUiCluster(
+    private BrowserTestCluster startCluster(String name, int managers) throws IOException {
+        BrowserTestCluster[] holder = new BrowserTestCluster[1];
+        holder[0] = new BrowserTestCluster(
                 Files.createDirectory(root.resolve(name)),
                 managers,
                 (self, selfId, other, otherId) -> holder[0] == null
@@ -134,7 +134,7 @@ class ScreenshotsTest {
         return holder[0];
     }
 
-    private static NodeId nodeId(WebUiCluster fabric, String name) {
+    private static NodeId nodeId(BrowserTestCluster fabric, String name) {
         return fabric.managers
                 .get(0)
                 .fabric()
@@ -147,8 +147,8 @@ class ScreenshotsTest {
     @Test
     void capturesSmallCluster() throws Exception {
         try (HeadlessBrowser browser = new HeadlessBrowser();
-                WebUiCluster fabric = startCluster("few", 3)) {
-            Page page = WebUiActions.signIn(
+                BrowserTestCluster fabric = startCluster("few", 3)) {
+            Page page = BrowserTestActions.signIn(
                     browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
             assertThat(page.locator("main")).containsText("All nodes are healthy");
             capture(page, "empty");
@@ -157,18 +157,18 @@ class ScreenshotsTest {
             }
             assertThat(page.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
             capture(page, "overview-6");
-            WebUiActions.navigate(page, "Mesh");
+            BrowserTestActions.navigate(page, "Mesh");
             page.getByLabel("Show pairs for").selectOption("paris-1");
             capture(page, "mesh-6-chosen");
-            Page dark = WebUiActions.signIn(
+            Page dark = BrowserTestActions.signIn(
                     browser, HeadlessBrowser.DisplayProfile.DARK, fabric.port(), fabric.adminFile());
             assertThat(dark.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
             capture(dark, "dark");
-            Page phone = WebUiActions.signIn(
+            Page phone = BrowserTestActions.signIn(
                     browser, HeadlessBrowser.DisplayProfile.PHONE, fabric.port(), fabric.adminFile());
             assertThat(phone.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
             capture(phone, "phone-mesh");
-            WebUiActions.navigate(phone, "Nodes");
+            BrowserTestActions.navigate(phone, "Nodes");
             assertThat(phone.locator("tbody tr")).hasCount(6);
             capture(phone, "phone-nodes");
 
@@ -176,29 +176,29 @@ class ScreenshotsTest {
                     {'rules':[{'from':['node:berlin-1'],'to':['node:paris-1'],'ports':['tcp/5432']},
                       {'from':['role:manager'],'to':['*'],'ports':['tcp/22','tcp/443']}],
                      'tests':[{'from':'node:berlin-2','to':'node:paris-1','deny':['tcp/5432']}]}""");
-            WebUiActions.navigate(page, "Access policy");
+            BrowserTestActions.navigate(page, "Access policy");
             page.getByLabel("From").fill("berlin-2");
             page.getByLabel("To", new Page.GetByLabelOptions().setExact(true)).fill("paris-1");
             page.getByLabel("Port").fill("tcp/5432");
-            WebUiActions.button(page, "Check access").click();
+            BrowserTestActions.button(page, "Check access").click();
             assertThat(page.locator("main [role=status]").first()).containsText("No: ");
             capture(page, "access");
 
-            WebUiActions.navigate(page, "Tokens");
+            BrowserTestActions.navigate(page, "Tokens");
             page.getByLabel("Tags (comma-separated)").fill("office");
-            WebUiActions.button(page, "Create token").click();
+            BrowserTestActions.button(page, "Create token").click();
             assertThat(page.locator(".joinline")).isVisible();
             capture(page, "token");
             fabric.submit(new Command.QuarantineNode(nodeId(fabric, "berlin-2"), "lost laptop", null));
-            WebUiActions.navigate(page, "Nodes");
-            assertThat(WebUiActions.row(page, "lost laptop")).containsText("quarantined");
+            BrowserTestActions.navigate(page, "Nodes");
+            assertThat(BrowserTestActions.row(page, "lost laptop")).containsText("quarantined");
             capture(page, "quarantined");
-            WebUiActions.navigate(page, "Overview");
+            BrowserTestActions.navigate(page, "Overview");
             fabric.managers.get(2).close();
-            assertThat(WebUiActions.row(page, "m3").first()).containsText("unreachable");
+            assertThat(BrowserTestActions.row(page, "m3").first()).containsText("unreachable");
             assertThat(page.locator(".dot.offline")).hasCount(1);
             capture(page, "dead-manager");
-            WebUiActions.navigate(phone, "Overview");
+            BrowserTestActions.navigate(phone, "Overview");
             capture(phone, "phone-trouble");
             assertEquals(List.of(), browser.consoleErrors());
         }
@@ -209,17 +209,17 @@ class ScreenshotsTest {
     @Tag("screenshots")
     void capturesHundredNodeCluster() throws Exception {
         try (HeadlessBrowser browser = new HeadlessBrowser();
-                WebUiCluster fabric = startCluster("many", 3)) {
+                BrowserTestCluster fabric = startCluster("many", 3)) {
             String token = fabric.createToken(97);
             for (int number = 1; number <= 97; number++) {
                 fabric.nodes.join((number <= 60 ? "berlin-" : "paris-") + number, token);
             }
             fabric.nodes.stopHeartbeats("berlin-7");
-            Page page = WebUiActions.signIn(
+            Page page = BrowserTestActions.signIn(
                     browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
             assertThat(page.locator("main")).containsText("berlin-7 went offline");
             capture(page, "overview-100");
-            WebUiActions.navigate(page, "Mesh");
+            BrowserTestActions.navigate(page, "Mesh");
             page.waitForCondition(
                     () -> page.locator(".cell.unknown").count() == 0
                             && page.locator(".cell.relayed").count() == 1,

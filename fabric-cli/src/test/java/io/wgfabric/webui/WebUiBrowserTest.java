@@ -49,7 +49,7 @@ class WebUiBrowserTest {
     private static Path root;
 
     @SuppressWarnings("NullAway.Init")
-    private static WebUiCluster fabric;
+    private static BrowserTestCluster fabric;
 
     @SuppressWarnings("NullAway.Init")
     private HeadlessBrowser browser;
@@ -57,7 +57,7 @@ class WebUiBrowserTest {
     @BeforeAll
     static void start() throws Exception {
         PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
-        fabric = new WebUiCluster(root, 1);
+        fabric = new BrowserTestCluster(root, 1);
         fabric.nodes.join("web-1", fabric.createToken(1));
         fabric.nodes.join("web-2", fabric.createToken(1));
     }
@@ -80,7 +80,8 @@ class WebUiBrowserTest {
     }
 
     private Page signInAsAdmin() {
-        return WebUiActions.signIn(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
+        return BrowserTestActions.signIn(
+                browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
     }
 
     @Test
@@ -89,70 +90,70 @@ class WebUiBrowserTest {
         assertThat(page.locator("#who")).containsText("(admin)");
 
         page.reload();
-        assertThat(WebUiActions.heading(page, "Overview")).isVisible();
-        WebUiActions.button(page, "Sign out").click();
+        assertThat(BrowserTestActions.heading(page, "Overview")).isVisible();
+        BrowserTestActions.button(page, "Sign out").click();
 
-        assertThat(WebUiActions.heading(page, "Sign in")).isVisible();
+        assertThat(BrowserTestActions.heading(page, "Sign in")).isVisible();
         assertThat(page.locator("#views")).isHidden();
         page.reload();
-        assertThat(WebUiActions.heading(page, "Sign in")).isVisible();
+        assertThat(BrowserTestActions.heading(page, "Sign in")).isVisible();
         assertEquals(List.of(), page.context().cookies());
     }
 
     @Test
     void rejectsInvalidFileAndUnknownCredential() throws Exception {
-        Page page = WebUiActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
+        Page page = BrowserTestActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
         for (String invalid : List.of("", "[]", "{\"credential\":7}", "no JSON")) {
             page.getByLabel("operator.json").setInputFiles(Files.writeString(root.resolve("wrong.json"), invalid));
-            WebUiActions.button(page, "Sign in").click();
+            BrowserTestActions.button(page, "Sign in").click();
             assertThat(page.locator("form [role=alert]")).hasText("not a valid operator credential file");
         }
         page.getByLabel("Or paste a credential").fill("wgfop.o-0000000000007." + "A".repeat(43));
-        WebUiActions.button(page, "Sign in").click();
+        BrowserTestActions.button(page, "Sign in").click();
 
         assertThat(page.locator("form [role=alert]")).containsText("credential");
         assertThat(page.getByLabel("Or paste a credential")).hasValue("");
         browser.discardUnauthorizedErrors();
-        assertThat(WebUiActions.heading(page, "Sign in")).isVisible();
+        assertThat(BrowserTestActions.heading(page, "Sign in")).isVisible();
     }
 
     @Test
     void showsCopyableJoinCommandOnlyOnce() throws Exception {
         Page page = signInAsAdmin();
-        WebUiActions.navigate(page, "Tokens");
+        BrowserTestActions.navigate(page, "Tokens");
         page.getByLabel("Maximum uses (0 = unlimited)").fill("1");
         page.getByLabel("Tags (comma-separated)").fill("blue, eu-1");
-        WebUiActions.button(page, "Create token").click();
+        BrowserTestActions.button(page, "Create token").click();
         Locator commandElement = page.locator(".joinline");
         assertThat(commandElement).hasText(Pattern.compile("fabric peer join --token \\S{100,}"));
         String joinCommand = commandElement.innerText();
         String secret = joinCommand.substring(joinCommand.lastIndexOf('.') + 1);
 
-        WebUiActions.button(page, "Copy").click();
+        BrowserTestActions.button(page, "Copy").click();
         assertThat(page.locator("#messages")).hasText("Copied to clipboard");
         assertEquals(joinCommand, page.evaluate("() => navigator.clipboard.readText()"));
-        assertThat(WebUiActions.row(page, "blue, eu-1")).containsText("0 of 1");
+        assertThat(BrowserTestActions.row(page, "blue, eu-1")).containsText("0 of 1");
 
-        WebUiActions.navigate(page, "Nodes");
-        WebUiActions.navigate(page, "Tokens");
-        assertThat(WebUiActions.row(page, "blue, eu-1")).isVisible();
+        BrowserTestActions.navigate(page, "Nodes");
+        BrowserTestActions.navigate(page, "Tokens");
+        assertThat(BrowserTestActions.row(page, "blue, eu-1")).isVisible();
         assertFalse(page.content().contains(secret), "the page must no longer contain the token's secret");
         assertEquals(0, page.locator(".joinline").count());
 
         fabric.nodes.join("by-line-1", joinCommand.substring(joinCommand.lastIndexOf(' ') + 1));
-        assertThat(WebUiActions.row(page, "blue, eu-1")).containsText("1 of 1");
+        assertThat(BrowserTestActions.row(page, "blue, eu-1")).containsText("1 of 1");
     }
 
     @Test
     void revokedTokenShowsStateAndNoActions() {
         Page page = signInAsAdmin();
-        WebUiActions.navigate(page, "Tokens");
+        BrowserTestActions.navigate(page, "Tokens");
         page.getByLabel("Tags (comma-separated)").fill("short-lived");
-        WebUiActions.button(page, "Create token").click();
+        BrowserTestActions.button(page, "Create token").click();
         assertThat(page.locator(".joinline")).isVisible();
-        Locator row = WebUiActions.row(page, "short-lived");
+        Locator row = BrowserTestActions.row(page, "short-lived");
         row.getByRole(AriaRole.BUTTON).click();
-        WebUiActions.button(page, "Cancel").click();
+        BrowserTestActions.button(page, "Cancel").click();
         assertThat(row).containsText("valid");
 
         row.getByRole(AriaRole.BUTTON).click();
@@ -165,38 +166,38 @@ class WebUiBrowserTest {
     @Test
     void quarantinesAndReleasesNode() {
         Page page = signInAsAdmin();
-        WebUiActions.navigate(page, "Nodes");
-        Locator row = WebUiActions.row(page, "web-1");
+        BrowserTestActions.navigate(page, "Nodes");
+        Locator row = BrowserTestActions.row(page, "web-1");
         assertThat(row).containsText("online");
 
         row.getByText("Quarantine", new Locator.GetByTextOptions().setExact(true))
                 .click();
-        WebUiActions.button(page.locator("#dialog"), "Quarantine").click();
+        BrowserTestActions.button(page.locator("#dialog"), "Quarantine").click();
         assertThat(page.locator("#dialog")).isVisible();
         page.getByLabel("Reason").fill("lost <b>laptop</b>");
-        WebUiActions.button(page.locator("#dialog"), "Quarantine").click();
+        BrowserTestActions.button(page.locator("#dialog"), "Quarantine").click();
 
         assertThat(row).containsText("quarantined");
         assertThat(row).containsText("lost <b>laptop</b>");
         assertEquals(0, page.locator("td b").count());
-        WebUiActions.button(row, "Release").click();
-        WebUiActions.button(page.locator("#dialog"), "Release").click();
+        BrowserTestActions.button(row, "Release").click();
+        BrowserTestActions.button(page.locator("#dialog"), "Release").click();
         assertThat(row).containsText("online");
     }
 
     @Test
     void showsNodeChangesWithoutReload() throws Exception {
         Page page = signInAsAdmin();
-        WebUiActions.navigate(page, "Nodes");
-        assertThat(WebUiActions.row(page, "web-1")).isVisible();
+        BrowserTestActions.navigate(page, "Nodes");
+        assertThat(BrowserTestActions.row(page, "web-1")).isVisible();
         page.evaluate("() => { window.notReloaded = true; }");
-        assertThat(WebUiActions.row(page, "live-1")).hasCount(0);
+        assertThat(BrowserTestActions.row(page, "live-1")).hasCount(0);
 
         fabric.nodes.join("live-1", fabric.createToken(1));
 
-        assertThat(WebUiActions.row(page, "live-1")).containsText("online");
+        assertThat(BrowserTestActions.row(page, "live-1")).containsText("online");
         fabric.nodes.stopHeartbeats("live-1");
-        assertThat(WebUiActions.row(page, "live-1")).containsText("offline");
+        assertThat(BrowserTestActions.row(page, "live-1")).containsText("offline");
         assertEquals(true, page.evaluate("() => window.notReloaded"));
     }
 
@@ -215,14 +216,15 @@ class WebUiBrowserTest {
 
     @Test
     void showsManagerFailureWithoutReload() throws Exception {
-        try (WebUiCluster threeManagers = new WebUiCluster(Files.createDirectory(root.resolve("three")), 3)) {
-            Page page = WebUiActions.signIn(
+        try (BrowserTestCluster threeManagers =
+                new BrowserTestCluster(Files.createDirectory(root.resolve("three")), 3)) {
+            Page page = BrowserTestActions.signIn(
                     browser, HeadlessBrowser.DisplayProfile.LIGHT, threeManagers.port(), threeManagers.adminFile());
-            assertThat(WebUiActions.row(page, "m3").first()).containsText("follower");
+            assertThat(BrowserTestActions.row(page, "m3").first()).containsText("follower");
 
             threeManagers.managers.get(2).close();
 
-            assertThat(WebUiActions.row(page, "m3").first()).containsText("unreachable");
+            assertThat(BrowserTestActions.row(page, "m3").first()).containsText("unreachable");
             assertThat(page.locator(".trouble li.grave"))
                     .containsText("m3 is a manager that is not participating in Raft");
             assertThat(page.locator("#alarm")).hasText("1 issue needs attention");
@@ -232,14 +234,14 @@ class WebUiBrowserTest {
     @Test
     void viewerSeesAllViewsButNoWriteActions() throws Exception {
         fabric.setPolicy("{'rules':[{'from':['*'],'to':['*']}]}");
-        Page page = WebUiActions.signIn(
+        Page page = BrowserTestActions.signIn(
                 browser,
                 HeadlessBrowser.DisplayProfile.LIGHT,
                 fabric.port(),
                 fabric.createOperator(Operator.AccessLevel.VIEWER));
         assertThat(page.locator("#who")).containsText("(viewer)");
-        for (String view : WebUiActions.VIEWS) {
-            WebUiActions.navigate(page, view);
+        for (String view : BrowserTestActions.VIEWS) {
+            BrowserTestActions.navigate(page, view);
             assertThat(page.locator("main table").first()).isVisible();
             List<String> buttons = page.locator("main button").allInnerTexts();
             assertTrue(
@@ -253,36 +255,36 @@ class WebUiBrowserTest {
         fabric.setPolicy("{'rules':[{'from':['node:web-1'],'to':['node:web-2'],'ports':['tcp/5432']}],"
                 + "'tests':[{'from':'node:web-1','to':'node:web-2','deny':['tcp/22']}]}");
         Page page = signInAsAdmin();
-        WebUiActions.navigate(page, "Access policy");
+        BrowserTestActions.navigate(page, "Access policy");
         assertThat(page.locator("main table").first()).containsText("node:web-1node:web-2tcp/5432");
 
         page.getByLabel("From").fill("web-1");
         page.getByLabel("To", new Page.GetByLabelOptions().setExact(true)).fill("web-2");
         page.getByLabel("Port").fill("tcp/5432");
-        WebUiActions.button(page, "Check access").click();
+        BrowserTestActions.button(page, "Check access").click();
         Locator results = page.locator("main [role=status]");
         assertThat(results.first()).containsText("Yes: rule 1 allows it");
         page.getByLabel("Port").fill("tcp/22");
-        WebUiActions.button(page, "Check access").click();
+        BrowserTestActions.button(page, "Check access").click();
         assertThat(results.first()).containsText("No: no rule allows tcp/22 from web-1 to web-2");
 
         Locator draft = page.getByLabel("Policy (JSON)");
         String activePolicy = draft.inputValue();
         draft.fill(activePolicy.replace("\"tcp/5432\"", "\"tcp/22\""));
-        WebUiActions.button(page, "Test").click();
+        BrowserTestActions.button(page, "Test").click();
         assertThat(results.last()).containsText("Rejected: ");
         draft.fill("{\"rules\":[]}");
-        WebUiActions.button(page, "Test").click();
+        BrowserTestActions.button(page, "Test").click();
         assertThat(results.last()).containsText("It would remove access for 1 of ");
         draft.fill("rules:");
-        WebUiActions.button(page, "Test").click();
+        BrowserTestActions.button(page, "Test").click();
         assertThat(page.locator("#messages.wrong")).isVisible();
     }
 
     @Test
     void meshViewShowsPathOfEachPair() throws Exception {
         Page page = signInAsAdmin();
-        WebUiActions.navigate(page, "Mesh");
+        BrowserTestActions.navigate(page, "Mesh");
         Locator dot = page.locator("svg.mesh [role=button]").filter(new Locator.FilterOptions().setHasText("web-2"));
         dot.focus();
         dot.press("Enter");
@@ -290,7 +292,7 @@ class WebUiBrowserTest {
         assertThat(page.getByRole(AriaRole.HEADING, new Page.GetByRoleOptions().setName("Pairs for web-2")))
                 .isVisible();
         assertThat(page.getByLabel("Show pairs for").locator("option:checked")).hasText("web-2");
-        Locator pair = WebUiActions.row(page, "web-2 – web-1");
+        Locator pair = BrowserTestActions.row(page, "web-2 – web-1");
         assertThat(pair).containsText("direct");
         assertThat(pair).containsText(Pattern.compile("\\d+ s ago"));
         assertThat(page.locator("svg.mesh [role=button]").filter(new Locator.FilterOptions().setHasText("web-2")))
@@ -330,7 +332,7 @@ class WebUiBrowserTest {
                                                 number == 8 ? "relayed" : "direct",
                                                 number == 999 ? 900 : 30)))));
 
-        WebUiActions.navigate(page, "Mesh");
+        BrowserTestActions.navigate(page, "Mesh");
         assertThat(page.locator(".picture")).containsText("Too many nodes to display (1000)");
         page.getByLabel("Show pairs for").selectOption("p7");
 
@@ -351,28 +353,28 @@ class WebUiBrowserTest {
     @Test
     void deviceTokenLinkEnrollsPhone() throws Exception {
         Page page = signInAsAdmin();
-        WebUiActions.navigate(page, "Tokens");
+        BrowserTestActions.navigate(page, "Tokens");
         page.getByLabel("Role").selectOption("device");
-        WebUiActions.button(page, "Create token").click();
+        BrowserTestActions.button(page, "Create token").click();
         String link = scanQrCode(page);
         assertEquals(page.locator(".joinline").innerText(), link);
 
-        Page phone = WebUiActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
+        Page phone = BrowserTestActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
         phone.navigate("about:blank");
         phone.navigate(link);
         phone.getByLabel("Name").fill("phone-1");
-        WebUiActions.button(phone, "Add device").click();
+        BrowserTestActions.button(phone, "Add device").click();
         String file = scanQrCode(phone);
-        Download download = phone.waitForDownload(WebUiActions.button(phone, "Download")::click);
+        Download download = phone.waitForDownload(BrowserTestActions.button(phone, "Download")::click);
         assertTrue(file.startsWith("[Interface]\nPrivateKey = "));
         assertEquals(file, Files.readString(download.path()));
         assertTrue(download.suggestedFilename().matches("phone-1-[0-9a-f]{3}\\.conf"));
 
-        WebUiActions.navigate(page, "Devices");
+        BrowserTestActions.navigate(page, "Devices");
         page.getByLabel("Name").fill("laptop-1");
-        WebUiActions.button(page, "Add device").click();
-        assertThat(WebUiActions.row(page, "laptop-1")).containsText("m1");
-        assertThat(WebUiActions.row(page, "phone-1")).containsText("offline");
+        BrowserTestActions.button(page, "Add device").click();
+        assertThat(BrowserTestActions.row(page, "laptop-1")).containsText("m1");
+        assertThat(BrowserTestActions.row(page, "phone-1")).containsText("offline");
         assertEquals(List.of(), HeadlessBrowser.accessibilityViolations(page));
         for (String device : List.of("phone-1", "laptop-1")) {
             fabric.submit(new Command.RemoveNode(

@@ -184,7 +184,9 @@ public final class DeviceAdmission {
     }
 
     private DeviceConfig config(FabricView view, NodeId id, PublicKey key, boolean exit) {
-        Node device = view.node(id).orElseThrow(() -> invalid("this device was removed after it was added"));
+        Node device = view.node(id)
+                .orElseThrow(() -> invalid("this device was removed from the cluster before its configuration"
+                        + " could be created; add the device again"));
         if (!device.keys().main().equals(key)) {
             throw ReplicatedFabric.requestIdReused();
         }

@@ -13,9 +13,9 @@ import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.SecretCipher;
-import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLog;
+import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.RejectionAggregator;
@@ -82,7 +82,7 @@ public final class EmbeddedFabric implements AutoCloseable {
 
     /** Creates an in-memory fabric that uses the given clock, such as a fake clock in a test. */
     public static EmbeddedFabric inMemory(List<Prefix> pools, InstantSource clock) {
-        return open(new InProcessLog(), pools, Bytes.of(SecretCipher.generateKey()), clock);
+        return open(new InMemoryReplicatedLog(), pools, Bytes.of(SecretCipher.generateKey()), clock);
     }
 
     /**
@@ -93,7 +93,7 @@ public final class EmbeddedFabric implements AutoCloseable {
      * @param sealingKey the 32-byte key that encrypts the cluster's secrets; store it separately from the log
      * @throws io.wgfabric.api.RejectedException if the pools are invalid
      * @throws io.wgfabric.core.crypto.CryptoException if the sealing key does not match the existing cluster
-     * @throws LogException if no quorum responds within {@link ReplicatedFabric#TIMEOUT}
+     * @throws ReplicatedLogException if no quorum responds within {@link ReplicatedFabric#TIMEOUT}
      */
     public static EmbeddedFabric open(ReplicatedLog log, List<Prefix> pools, Bytes sealingKey, InstantSource clock) {
         ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
@@ -118,7 +118,8 @@ public final class EmbeddedFabric implements AutoCloseable {
             try {
                 return fabric.freshView().toCompletableFuture().join().cluster().isEmpty();
             } catch (CompletionException e) {
-                boolean noQuorum = e.getCause() instanceof LogException logException && logException.isNoQuorum();
+                boolean noQuorum =
+                        e.getCause() instanceof ReplicatedLogException logException && logException.isNoQuorum();
                 if (!noQuorum || Thread.currentThread().isInterrupted() || System.nanoTime() - deadline > 0) {
                     throw unwrap(e);
                 }

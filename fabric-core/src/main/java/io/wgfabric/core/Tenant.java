@@ -51,7 +51,8 @@ public final class Tenant {
         if (!spec.role().equals(Role.PEER.text())
                 || (spec.tags() != null
                         && spec.tags().stream().anyMatch(existing -> existing.startsWith(TenantHandler.TAG_PREFIX)))) {
-            throw new IllegalArgumentException("tenant token must have the role 'peer' and no explicit tenant tag");
+            throw new IllegalArgumentException("a join token for a tenant must have the role 'peer' and must"
+                    + " not set the tenant tag, which is added automatically");
         }
         return fabric.freshView()
                 .thenCompose(view -> TenantHandler.hasTenant(view.cluster().orElseThrow(), tag)

@@ -28,7 +28,7 @@ import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.KeyPairs;
-import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.manager.LeaderController;
 import io.wgfabric.core.netmap.Netmap;
@@ -402,7 +402,7 @@ class EmbeddedFabricTest {
      */
     @Test
     void largeStateIsDigestedEveryThousandRevisions() {
-        try (ReplicatedFabric replicated = ReplicatedFabric.open(new InProcessLog(), InstantSource.system())) {
+        try (ReplicatedFabric replicated = ReplicatedFabric.open(new InMemoryReplicatedLog(), InstantSource.system())) {
             for (int i = 0; i < 5_500; i++) {
                 if (i == 4_500) {
                     assertEquals(

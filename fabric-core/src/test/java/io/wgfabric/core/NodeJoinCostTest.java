@@ -34,7 +34,7 @@ import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.SecretCipher;
-import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.PublishedNetmap;
@@ -87,7 +87,10 @@ class NodeJoinCostTest {
     private int joined;
 
     private final EmbeddedFabric fabric = EmbeddedFabric.open(
-            countingLog(new InProcessLog()), POOLS, Bytes.of(SecretCipher.generateKey()), InstantSource.system());
+            countingLog(new InMemoryReplicatedLog()),
+            POOLS,
+            Bytes.of(SecretCipher.generateKey()),
+            InstantSource.system());
     private final String token = fabric.tokens()
             .issue(
                     Actor.application("test"),

@@ -1,12 +1,12 @@
 package io.wgfabric.jgroups;
 
 import io.wgfabric.core.crypto.NodeIdentity;
-import io.wgfabric.core.log.LogException;
-import io.wgfabric.core.log.LogException.Outcome;
 import io.wgfabric.core.log.LogMetricsListener;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
+import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.jgroups.net.TransportConfig;
 import io.wgfabric.jgroups.raft.RaftSettings;
 import io.wgfabric.jgroups.stack.JGroupsStateMachineAdapter;
@@ -96,7 +96,7 @@ public final class JGroupsLog implements ReplicatedLog {
     }
 
     @Override
-    public LogStatus status() {
+    public RaftMemberStatus status() {
         return node.status();
     }
 
@@ -204,7 +204,8 @@ public final class JGroupsLog implements ReplicatedLog {
          */
         public Builder epoch(long value) {
             if (value < 1) {
-                throw new IllegalArgumentException("epoch must be at least 1");
+                throw new IllegalArgumentException(
+                        "cluster epoch must be at least 1 (the epoch increases with each restore from a backup)");
             }
             epoch = value;
             return this;
@@ -371,18 +372,18 @@ public final class JGroupsLog implements ReplicatedLog {
         public JGroupsLog build() {
             InetSocketAddress address = Objects.requireNonNull(bind, "bind");
             if (address.isUnresolved() || (advertised != null && advertised.isUnresolved())) {
-                throw new LogException(
+                throw new ReplicatedLogException(
                         Outcome.NOT_APPLIED, "bind and advertised addresses must be resolved IP addresses");
             }
             if (address.getAddress().isAnyLocalAddress() && advertised == null) {
-                throw new LogException(
+                throw new ReplicatedLogException(
                         Outcome.NOT_APPLIED, "an advertised address is required when binding to all interfaces");
             }
             SSLContext context = tls;
             if (context == null) {
                 boolean loopback = address.getAddress().isLoopbackAddress();
                 if (!plaintext || !loopback) {
-                    throw new LogException(
+                    throw new ReplicatedLogException(
                             Outcome.NOT_APPLIED, "TLS is required; plaintext is allowed only on the loopback address");
                 }
             }

@@ -3,7 +3,7 @@ package io.wgfabric.jgroups;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,7 +71,7 @@ class ClusterBootstrapSafetyTest {
             assertEquals(
                     List.of(),
                     List.of("a", "b").stream()
-                            .filter(id -> RaftTestCluster.hasRole(cluster.node(id), LogStatus.Role.HALTED))
+                            .filter(id -> RaftTestCluster.hasRole(cluster.node(id), RaftMemberStatus.Role.HALTED))
                             .toList());
         }
     }

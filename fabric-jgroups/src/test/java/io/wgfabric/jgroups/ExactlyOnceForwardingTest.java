@@ -17,7 +17,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
-import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand;
 import java.net.InetSocketAddress;
@@ -99,8 +99,8 @@ class ExactlyOnceForwardingTest {
         try {
             return future.get(15, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
-            LogException failure = assertInstanceOf(LogException.class, e.getCause());
-            assertSame(LogException.Outcome.UNKNOWN, failure.outcome(), failure.toString());
+            ReplicatedLogException failure = assertInstanceOf(ReplicatedLogException.class, e.getCause());
+            assertSame(ReplicatedLogException.Outcome.UNKNOWN, failure.outcome(), failure.toString());
             return null;
         }
     }

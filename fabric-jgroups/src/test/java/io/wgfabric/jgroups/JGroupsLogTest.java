@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.LogMetricsListener;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
+import io.wgfabric.core.log.ReplicatedLogException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,9 +48,9 @@ class JGroupsLogTest {
         cluster.close();
     }
 
-    private static LogException failure(CompletableFuture<?> future) throws Exception {
+    private static ReplicatedLogException failure(CompletableFuture<?> future) throws Exception {
         ExecutionException thrown = assertThrows(ExecutionException.class, () -> future.get(20, TimeUnit.SECONDS));
-        return assertInstanceOf(LogException.class, thrown.getCause());
+        return assertInstanceOf(ReplicatedLogException.class, thrown.getCause());
     }
 
     @Test
@@ -118,7 +118,7 @@ class JGroupsLogTest {
         });
         RaftTestCluster.TestMember b = cluster.start("b");
         await().atMost(RaftTestCluster.TIMEOUT).until(() -> b.replica().size() > 0);
-        assertTrue(RaftTestCluster.hasRole(b, LogStatus.Role.LEARNER));
+        assertTrue(RaftTestCluster.hasRole(b, RaftMemberStatus.Role.LEARNER));
         a.addVoter("b");
         RaftTestCluster.TestMember c = cluster.start("c");
         b.addVoter("c");
@@ -148,9 +148,9 @@ class JGroupsLogTest {
         cluster.startVoters("a", "b", "c").append("one");
         List.of("a", "b", "c").forEach(cluster::stop);
         RaftTestCluster.TestMember b = cluster.start("b");
-        LogException noQuorum = failure(
+        ReplicatedLogException noQuorum = failure(
                 b.log().append("alone".getBytes(UTF_8), Duration.ofSeconds(1)).toCompletableFuture());
-        assertSame(LogException.Outcome.NOT_APPLIED, noQuorum.outcome(), noQuorum.toString());
+        assertSame(ReplicatedLogException.Outcome.NOT_APPLIED, noQuorum.outcome(), noQuorum.toString());
         RaftTestCluster.TestMember c = cluster.start("c");
         assertEquals("2", c.append("two"));
         b.barrier();
@@ -247,9 +247,9 @@ class JGroupsLogTest {
                 .get(15, TimeUnit.SECONDS);
         cluster.stop(other);
         assertEquals("2", leader.append("alone"));
-        LogException lastVoterFailure = failure(
+        ReplicatedLogException lastVoterFailure = failure(
                 leader.log().removeVoter(leader.id(), RaftTestCluster.TIMEOUT).toCompletableFuture());
-        assertSame(LogException.Outcome.NOT_APPLIED, lastVoterFailure.outcome());
+        assertSame(ReplicatedLogException.Outcome.NOT_APPLIED, lastVoterFailure.outcome());
     }
 
     @Test
@@ -257,12 +257,12 @@ class JGroupsLogTest {
         RaftTestCluster.TestMember a = cluster.startVoters("a", "b");
         a.append("one");
         cluster.stop("b");
-        LogException rejection = failure(
+        ReplicatedLogException rejection = failure(
                 a.log().append("two".getBytes(UTF_8), Duration.ofSeconds(2)).toCompletableFuture());
         assertTrue(String.valueOf(rejection.getMessage()).contains("timeout"), rejection.toString());
-        LogException readFailure =
+        ReplicatedLogException readFailure =
                 failure(a.log().barrier(Duration.ofSeconds(1)).toCompletableFuture());
-        assertSame(LogException.Outcome.NOT_APPLIED, readFailure.outcome());
+        assertSame(ReplicatedLogException.Outcome.NOT_APPLIED, readFailure.outcome());
         assertEquals(1, a.replica().size());
     }
 
@@ -271,14 +271,14 @@ class JGroupsLogTest {
         RaftTestCluster.TestMember a = cluster.bootstrap("a");
         a.append("one");
         a.replica().failWith(new IllegalStateException("no such command"));
-        LogException applyFailure = failure(
+        ReplicatedLogException applyFailure = failure(
                 a.log().append("two".getBytes(UTF_8), RaftTestCluster.TIMEOUT).toCompletableFuture());
-        assertSame(LogException.Outcome.UNKNOWN, applyFailure.outcome());
+        assertSame(ReplicatedLogException.Outcome.UNKNOWN, applyFailure.outcome());
         await().atMost(RaftTestCluster.TIMEOUT).until(() -> a.replica().haltCause() != null);
-        assertSame(LogStatus.Role.HALTED, a.log().status().role());
-        LogException laterFailure = failure(
+        assertSame(RaftMemberStatus.Role.HALTED, a.log().status().role());
+        ReplicatedLogException laterFailure = failure(
                 a.log().append("three".getBytes(UTF_8), RaftTestCluster.TIMEOUT).toCompletableFuture());
-        assertSame(LogException.Outcome.NOT_APPLIED, laterFailure.outcome());
+        assertSame(ReplicatedLogException.Outcome.NOT_APPLIED, laterFailure.outcome());
     }
 
     @Test
@@ -288,8 +288,8 @@ class JGroupsLogTest {
         AtomicInteger rejected = new AtomicInteger();
         for (int i = 0; i < 8; i++) {
             a.log().append(new byte[] {1}, Duration.ofSeconds(1)).whenComplete((result, error) -> {
-                if (error instanceof LogException logException
-                        && logException.outcome() == LogException.Outcome.NOT_APPLIED) {
+                if (error instanceof ReplicatedLogException logException
+                        && logException.outcome() == ReplicatedLogException.Outcome.NOT_APPLIED) {
                     rejected.incrementAndGet();
                 }
             });
@@ -331,7 +331,8 @@ class JGroupsLogTest {
                 .members(List::of)
                 .plaintext()
                 .build();
-        LogException rejection = assertThrows(LogException.class, () -> second.start(new RecordingReplica()));
+        ReplicatedLogException rejection =
+                assertThrows(ReplicatedLogException.class, () -> second.start(new RecordingReplica()));
         assertTrue(String.valueOf(rejection.getMessage()).contains("in use"), rejection.toString());
         second.close();
     }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,7 +36,8 @@ class JGroupsRaftApiTest {
             assertTrue(a.log().raft().isLeader());
             assertEquals(a.log().status().term(), raft.currentTerm());
             raft.removeServer("b").get(10, TimeUnit.SECONDS);
-            await().atMost(RaftTestCluster.TIMEOUT).until(() -> RaftTestCluster.hasRole(b, LogStatus.Role.LEARNER));
+            await().atMost(RaftTestCluster.TIMEOUT)
+                    .until(() -> RaftTestCluster.hasRole(b, RaftMemberStatus.Role.LEARNER));
             a.log().raft().snapshot();
         }
     }
@@ -50,7 +51,7 @@ class JGroupsRaftApiTest {
             Files.createDirectories(directory.resolve("b").resolve("vote.tmp").resolve("in-the-way"));
             cluster.stop("a");
             await().atMost(RaftTestCluster.TIMEOUT).until(() -> b.replica().haltCause() != null);
-            assertSame(LogStatus.Role.HALTED, b.log().status().role());
+            assertSame(RaftMemberStatus.Role.HALTED, b.log().status().role());
         }
     }
 }

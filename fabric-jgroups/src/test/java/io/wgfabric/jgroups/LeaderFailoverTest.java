@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.ReplicatedLogException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,7 +54,7 @@ class LeaderFailoverTest {
             assertEquals(acknowledged, replica.commands());
             b.kill();
             // One member out of three is not a quorum and must not acknowledge writes.
-            LogException failure = appendExpectingFailure(log);
+            ReplicatedLogException failure = appendExpectingFailure(log);
             assertTrue(String.valueOf(failure.getMessage()).contains("within the timeout"), failure.toString());
         }
     }
@@ -115,13 +115,13 @@ class LeaderFailoverTest {
         }
     }
 
-    private static LogException appendExpectingFailure(JGroupsLog log) throws Exception {
+    private static ReplicatedLogException appendExpectingFailure(JGroupsLog log) throws Exception {
         try {
             log.append("lost".getBytes(UTF_8), Duration.ofSeconds(2))
                     .toCompletableFuture()
                     .get(10, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof LogException failure) {
+            if (e.getCause() instanceof ReplicatedLogException failure) {
                 return failure;
             }
         }

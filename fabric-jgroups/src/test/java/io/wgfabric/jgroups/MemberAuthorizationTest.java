@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.ReplicatedLogException;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.file.Path;
@@ -96,8 +96,8 @@ class MemberAuthorizationTest {
                             .append("after denial".getBytes(UTF_8), Duration.ofSeconds(1))
                             .toCompletableFuture()
                             .get(10, TimeUnit.SECONDS));
-            LogException failure = assertInstanceOf(LogException.class, thrown.getCause());
-            assertSame(LogException.Outcome.UNKNOWN, failure.outcome());
+            ReplicatedLogException failure = assertInstanceOf(ReplicatedLogException.class, thrown.getCause());
+            assertSame(ReplicatedLogException.Outcome.UNKNOWN, failure.outcome());
             assertEquals("2", a.append("while still a voter"));
             a.log()
                     .removeVoter("c", RaftTestCluster.TIMEOUT)

@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.ReplicatedLogException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -122,10 +122,12 @@ class MutualTlsTest {
         JGroupsLog.Builder builder =
                 JGroupsLog.builder().cluster("x").self("a").directory(directory).members(List::of);
         assertThrows(
-                LogException.class, () -> builder.bind(TestPorts.allocate()).build());
+                ReplicatedLogException.class,
+                () -> builder.bind(TestPorts.allocate()).build());
         builder.plaintext();
         assertThrows(
-                LogException.class, () -> builder.bind(new InetSocketAddress(1)).build());
+                ReplicatedLogException.class,
+                () -> builder.bind(new InetSocketAddress(1)).build());
     }
 
     @Test

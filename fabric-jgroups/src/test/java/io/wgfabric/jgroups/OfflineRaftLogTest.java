@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.jgroups.raft.PersistentRaftState;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
@@ -103,7 +103,7 @@ class OfflineRaftLogTest {
         a.append("two");
         RaftTestCluster.TestMember d = cluster.start("d", builder -> builder.epoch(2));
         a.addVoter("d");
-        LogException failure = assertThrows(LogException.class, () -> {
+        ReplicatedLogException failure = assertThrows(ReplicatedLogException.class, () -> {
             try {
                 b.log()
                         .append("lost".getBytes(UTF_8), Duration.ofSeconds(2))
@@ -114,7 +114,7 @@ class OfflineRaftLogTest {
             }
         });
 
-        assertEquals(LogException.Outcome.NOT_APPLIED, failure.outcome());
+        assertEquals(ReplicatedLogException.Outcome.NOT_APPLIED, failure.outcome());
         assertFalse(b.log().status().connected().contains("a"));
         assertFalse(a.log().status().connected().contains("b"));
         assertTrue(d.log().status().connected().contains("a"));

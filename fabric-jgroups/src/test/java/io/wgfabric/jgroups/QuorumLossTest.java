@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.log.LogException;
-import io.wgfabric.core.log.LogException.Outcome;
+import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -66,7 +66,7 @@ class QuorumLossTest {
             assertTrue(failure(waiting).isNoQuorum());
             long rejectedMillis = millisSince(isolatedAt);
             long requestedAt = System.nanoTime();
-            LogException rejection = failure(append(a, "now"));
+            ReplicatedLogException rejection = failure(append(a, "now"));
             long responseMillis = millisSince(requestedAt);
             assertSame(Outcome.NOT_APPLIED, rejection.outcome());
             assertTrue(String.valueOf(rejection.getMessage()).contains("of 3"), rejection.toString());
@@ -114,8 +114,8 @@ class QuorumLossTest {
         return log.append(command.getBytes(UTF_8), TIMEOUT).toCompletableFuture();
     }
 
-    private static LogException failure(CompletableFuture<?> future) {
+    private static ReplicatedLogException failure(CompletableFuture<?> future) {
         ExecutionException thrown = assertThrows(ExecutionException.class, () -> future.get(20, TimeUnit.SECONDS));
-        return assertInstanceOf(LogException.class, thrown.getCause());
+        return assertInstanceOf(ReplicatedLogException.class, thrown.getCause());
     }
 }

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
@@ -166,7 +166,7 @@ class RaftHandleTest {
         TestMember a = start(directory, "a");
         await().atMost(RaftTestCluster.TIMEOUT).until(a.handle()::isLeader);
         assertThrows(ExecutionException.class, () -> a.increment("!"));
-        await().atMost(RaftTestCluster.TIMEOUT).until(() -> a.log().status().role() == LogStatus.Role.HALTED);
+        await().atMost(RaftTestCluster.TIMEOUT).until(() -> a.log().status().role() == RaftMemberStatus.Role.HALTED);
         assertThrows(ExecutionException.class, () -> a.increment("hits"));
         assertEquals(0, a.counters().value("hits"));
     }

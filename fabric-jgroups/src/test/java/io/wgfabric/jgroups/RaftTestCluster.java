@@ -2,7 +2,7 @@ package io.wgfabric.jgroups;
 
 import static org.awaitility.Awaitility.await;
 
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -154,7 +154,7 @@ final class RaftTestCluster implements AutoCloseable {
                         == 1);
     }
 
-    static boolean hasRole(TestMember node, LogStatus.Role role) {
+    static boolean hasRole(TestMember node, RaftMemberStatus.Role role) {
         return node.log().status().role() == role;
     }
 

@@ -14,9 +14,9 @@ import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.RestApiContext;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
-import io.wgfabric.manager.server.FabricServer;
-import io.wgfabric.manager.server.HttpFrontend;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
+import io.wgfabric.manager.server.ManagerHttpServer;
+import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.manager.server.ServerEnvironment;
 import io.wgfabric.manager.storage.HostPort;
@@ -204,7 +204,7 @@ public final class EmbeddedManager implements AutoCloseable {
 
     private void run() {
         String stopReason = "manager thread failed";
-        try (FabricServer server = openWithRetry()) {
+        try (ManagerServer server = openWithRetry()) {
             updateStatus(
                     Phase.READY,
                     "serving cluster "
@@ -220,7 +220,7 @@ public final class EmbeddedManager implements AutoCloseable {
         }
     }
 
-    private FabricServer openWithRetry() throws InterruptedException {
+    private ManagerServer openWithRetry() throws InterruptedException {
         ServerEnvironment environment = new ServerEnvironment(
                 new EmbeddedFrontend(),
                 ReplicatedLogFactory::jgroups,
@@ -242,13 +242,13 @@ public final class EmbeddedManager implements AutoCloseable {
         throw new InterruptedException();
     }
 
-    private FabricServer open(ServerEnvironment environment) throws IOException {
+    private ManagerServer open(ServerEnvironment environment) throws IOException {
         List<HostPort> otherMembers =
                 members.stream().filter(member -> !member.equals(self)).toList();
-        if (FabricServer.exists(dataDirectory)) {
-            return FabricServer.run(dataDirectory, settings, otherMembers, environment);
+        if (ManagerServer.exists(dataDirectory)) {
+            return ManagerServer.run(dataDirectory, settings, otherMembers, environment);
         }
-        FabricServer.clear(dataDirectory);
+        ManagerServer.clear(dataDirectory);
         setUninitialized(true);
         List<String> problems = new ArrayList<>();
         for (HostPort otherMember : otherMembers) {
@@ -261,7 +261,7 @@ public final class EmbeddedManager implements AutoCloseable {
             }
             if (response.token() != null) {
                 setUninitialized(false);
-                return FabricServer.join(dataDirectory, settings, response.token(), List.of(otherMember), environment);
+                return ManagerServer.join(dataDirectory, settings, response.token(), List.of(otherMember), environment);
             }
             if (!memberAddresses().equals(response.members())) {
                 problems.add(otherMember + " has a different member list: configure the same list on all members");
@@ -269,7 +269,7 @@ public final class EmbeddedManager implements AutoCloseable {
         }
         if (problems.isEmpty() && self.equals(members.get(0))) {
             setUninitialized(false);
-            return FabricServer.init(dataDirectory, settings, pools, environment);
+            return ManagerServer.init(dataDirectory, settings, pools, environment);
         }
         throw new IOException(
                 problems.isEmpty()
@@ -300,7 +300,7 @@ public final class EmbeddedManager implements AutoCloseable {
     }
 
     /** Connects the manager's REST API and certificate to the application's already running HTTP server. */
-    private final class EmbeddedFrontend implements HttpFrontend {
+    private final class EmbeddedFrontend implements ManagerHttpServer {
         @Override
         public void check(ServerSettings unused) {
             // The application owns the port.

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.ChangeBatch;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.Cursor;
 import io.wgfabric.api.Event;
+import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
@@ -151,10 +151,10 @@ class EmbeddingApiTest {
     @Test
     void streamsEventsAfterCursor() {
         TokenIssuer.IssuedToken token = issueToken("acme");
-        ChangeBatch first = fabric.fabric().changesAfter(Cursor.START).join();
+        EventBatch first = fabric.fabric().changesAfter(Cursor.START).join();
         assertEquals(List.of(new Event.TokenCreated(token.token().id())), first.events());
 
-        CompletableFuture<ChangeBatch> pending =
+        CompletableFuture<EventBatch> pending =
                 fabric.fabric().changesAfter(Cursor.parse(first.next().toString()));
         NodeId nodeId = new TestPeer("box-1").join(fabric, token.text()).id();
         assertEquals(
@@ -164,10 +164,10 @@ class EmbeddingApiTest {
         submit(new Command.RenameNode(nodeId, new NodeName("box-2")));
         submit(new Command.ReleaseNode(NodeId.of(7)));
         submit(new Command.RemoveNode(nodeId, "returned"));
-        ChangeBatch last = fabric.fabric().changesAfter(pending.join().next()).join();
+        EventBatch last = fabric.fabric().changesAfter(pending.join().next()).join();
         assertEquals(List.of(new Event.NodeChanged(nodeId), new Event.NodeLeft(nodeId)), last.events());
 
-        CompletableFuture<ChangeBatch> unresolved = fabric.fabric().changesAfter(last.next());
+        CompletableFuture<EventBatch> unresolved = fabric.fabric().changesAfter(last.next());
         fabric.close();
         assertInstanceOf(
                 UnavailableException.class,
@@ -177,7 +177,7 @@ class EmbeddingApiTest {
     @Test
     void expiredCursorReportsMissedEvents() {
         IntStream.range(0, Limits.MAX_AUDIT_ENTRIES).forEach(number -> submit(new Command.ReleaseNode(NodeId.of(7))));
-        ChangeBatch changes = fabric.fabric().changesAfter(Cursor.START).join();
+        EventBatch changes = fabric.fabric().changesAfter(Cursor.START).join();
         assertTrue(changes.missed());
         issueToken("acme");
         assertEquals(

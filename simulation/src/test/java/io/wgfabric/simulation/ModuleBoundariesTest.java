@@ -109,7 +109,7 @@ final class ModuleBoundariesTest {
                 .that()
                 .resideInAPackage("io.wgfabric.manager..")
                 .and()
-                .haveNameNotMatching(".*\\.(InProcessAgentLauncher|ServerLauncher)")
+                .haveNameNotMatching(".*\\.(InProcessAgentLauncher|ManagerLauncher)")
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching("io\\.wgfabric\\.agent\\.(\\w*Store|NetmapFile)")

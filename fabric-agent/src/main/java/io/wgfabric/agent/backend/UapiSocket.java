@@ -75,7 +75,8 @@ final class UapiSocket {
         }
         byte[] bytes = response.drain();
         if (bytes == null) {
-            throw new NetworkConfigException("response from " + path + " exceeds the size limit");
+            throw new NetworkConfigException(
+                    "response from the WireGuard control socket " + path + " exceeds the size limit");
         }
         return bytes;
     }

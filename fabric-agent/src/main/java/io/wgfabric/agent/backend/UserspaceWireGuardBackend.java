@@ -165,8 +165,8 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         while (!pollUntil(INTERFACE_CHECK_INTERVAL, () -> isReady(name))) {
             if (iproute.find(name) == null) {
                 throw new NetworkConfigException(implementation + " exited immediately after starting for interface "
-                        + name + ": it needs an inotify instance, and its user may have none"
-                        + " left; check sysctl fs.inotify.max_user_instances");
+                        + name + ", possibly because the per-user limit on inotify instances"
+                        + " is reached; check sysctl fs.inotify.max_user_instances");
             }
             if (System.nanoTime() > deadline) {
                 iproute.delete(name);
@@ -289,7 +289,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
      */
     static String version(ProcessRunner runner, String implementation) {
         if (!Path.of(implementation).endsWith(DEFAULT_IMPLEMENTATION)
-                && !implementation.equals(WireGuardBackends.WIREGUARD_GO_2022)) {
+                && !implementation.equals(WireGuardBackendFactory.WIREGUARD_GO_2022)) {
             return "";
         }
         String output = runner.run(implementation, "--version").text();

@@ -155,7 +155,10 @@ public final class NetmapStreamClient implements AutoCloseable {
                     boolean quarantined = listener.onRejected(e.slug(), String.valueOf(e.getMessage()), e.asOf());
                     maxBackoff = quarantined ? MAX_QUARANTINE_BACKOFF : MAX_BACKOFF;
                 } else {
-                    LOGGER.log(Level.DEBUG, "Cannot open a watch stream to any manager: {0}", e.getMessage());
+                    LOGGER.log(
+                            Level.DEBUG,
+                            "Cannot open a watch stream to any manager to receive configuration updates: {0}",
+                            e.getMessage());
                 }
             } catch (IOException | RuntimeException e) {
                 // The node gets no updates without a watch, so reconnect regardless of what this manager sent.
@@ -218,7 +221,8 @@ public final class NetmapStreamClient implements AutoCloseable {
         try {
             event = JsonRecordCodec.readResponse(text.getBytes(StandardCharsets.UTF_8), WatchEvent.class);
         } catch (JacksonException e) {
-            throw new IOException("cannot parse a line of the watch stream", e);
+            throw new IOException(
+                    "cannot parse a line of the watch stream, which carries configuration updates from the manager", e);
         }
         String netmap = event.netmap();
         if (netmap != null) {

@@ -180,9 +180,9 @@ public final class ForwardingConfigurator {
 
     private boolean installRules(String rules) {
         if (!NftablesFirewall.isInstalled()) {
-            warnOnce("Cannot restrict forwarding because nft is not installed (package nftables):"
-                    + " relayed traffic is not filtered, IPv6 is not forwarded before Linux"
-                    + " 6.17, and this node's subnet routes are disabled");
+            warnOnce("Cannot restrict forwarding because nft is not installed (package nftables)."
+                    + " Until nft is installed, relayed traffic is not filtered and this node's subnet"
+                    + " routes are disabled. Also, IPv6 is not forwarded before Linux 6.17");
         }
         return firewall.apply(TABLE, rules).isEmpty();
     }

@@ -70,7 +70,11 @@ final class NftablesFlushGuard {
             stdin.write((line + "\n").getBytes(StandardCharsets.US_ASCII));
             stdin.flush();
         } catch (IOException | NetworkConfigException e) {
-            LOGGER.log(Level.DEBUG, "Cannot create process-owned copies of the nftables tables: {0}", e.getMessage());
+            LOGGER.log(
+                    Level.DEBUG,
+                    "Cannot create the copies of the nftables tables that keep the firewall"
+                            + " rules active if another program flushes the ruleset: {0}",
+                    e.getMessage());
             stop();
         }
     }

@@ -1,6 +1,6 @@
 package io.wgfabric.agent.firewall;
 
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.wireguard.RouteConfig;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
@@ -31,10 +31,10 @@ public final class OverlayTrafficLeakGuard {
      */
     public OverlayTrafficLeakGuard(NftablesFirewall firewall, @Nullable String interfaceName) {
         this.firewall = firewall;
-        interfaces = interfaceName == null ? Set.of() : WireGuardBackends.allInterfaces(interfaceName);
+        interfaces = interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
         table = interfaceName == null
                 ? TABLE_PREFIX
-                : TABLE_PREFIX + String.join("_", new TreeSet<>(WireGuardBackends.interfaceNames(interfaceName)));
+                : TABLE_PREFIX + String.join("_", new TreeSet<>(WireGuardBackendFactory.interfaceNames(interfaceName)));
     }
 
     /** Installs the nftables rules, or removes them if the node is no longer a cluster member. */

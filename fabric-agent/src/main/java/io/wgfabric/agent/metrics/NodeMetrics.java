@@ -56,7 +56,12 @@ public record NodeMetrics(
                 "Total bytes received from peers over WireGuard",
                 traffic.received());
         appendMetric(out, "sent_bytes_total", COUNTER, "Total bytes sent to peers over WireGuard", traffic.sent());
-        appendMetric(out, "netmap_epoch", GAUGE, "Epoch of the applied netmap", applied.epoch());
+        appendMetric(
+                out,
+                "netmap_epoch",
+                GAUGE,
+                "Epoch of the applied netmap; increases with each disaster recovery or restore of the cluster",
+                applied.epoch());
         appendMetric(
                 out,
                 "netmap_revision",
@@ -71,7 +76,12 @@ public record NodeMetrics(
                 "Total netmaps rejected because they failed verification",
                 rejectedNetmaps);
         appendTimestamp(out, "last_contact", "Unix time of the last successful contact with a manager", lastContact);
-        appendMetric(out, "watch_streams_total", COUNTER, "Total watch streams opened, including reconnects", streams);
+        appendMetric(
+                out,
+                "watch_streams_total",
+                COUNTER,
+                "Total watch streams opened to managers to receive configuration updates, including reconnects",
+                streams);
         appendMetric(out, "key_rotations_total", COUNTER, "Total WireGuard key rotations", rotations);
         appendTimestamp(
                 out, "certificate_expiry", "Unix time at which the node certificate expires", certificateExpiry);
@@ -101,7 +111,10 @@ public record NodeMetrics(
                 .map(now::minusSeconds)
                 .orElse(null);
         appendTimestamp(
-                out, "oldest_handshake", "Unix time of the least recent last handshake among direct peers", oldest);
+                out,
+                "oldest_handshake",
+                "Unix time of the last handshake with the direct peer that has gone longest without one",
+                oldest);
     }
 
     private static void appendPeerCount(StringBuilder out, String path, long count) {

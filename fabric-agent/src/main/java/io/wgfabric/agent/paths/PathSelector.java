@@ -49,7 +49,7 @@ public final class PathSelector {
 
     /**
      * How long to wait before removing a peer entry, so that WireGuard can send the peer a final notification. See the
-     * {@linkplain PathChangeSignaler leave signal}.
+     * {@linkplain PeerPathChangeNotifier leave signal}.
      */
     private static final Duration SIGNAL_FLUSH_DELAY = Duration.ofMillis(50);
 

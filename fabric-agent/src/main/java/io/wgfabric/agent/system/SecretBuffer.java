@@ -73,7 +73,8 @@ public final class SecretBuffer {
     public byte[] drainOrThrow() {
         byte[] content = drain();
         if (content == null) {
-            throw new IllegalStateException("buffer content exceeds " + maxBytes + " bytes");
+            throw new IllegalStateException(
+                    "secret data is too large for its buffer: content exceeds " + maxBytes + " bytes");
         }
         return content;
     }

@@ -1,6 +1,6 @@
 package io.wgfabric.agent.underlay;
 
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
@@ -71,7 +71,7 @@ public final class LocalNetworkMonitor {
         if (interfaceName == null) {
             return;
         }
-        Set<String> overlayInterfaces = WireGuardBackends.allInterfaces(interfaceName);
+        Set<String> overlayInterfaces = WireGuardBackendFactory.allInterfaces(interfaceName);
         List<HostNetworks.AttachedAddress> addresses = HostNetworks.attached();
         attached = HostNetworks.networks(addresses, overlayInterfaces);
         physicalNetworks = HostNetworks.physicalNetworks(addresses, overlayInterfaces);
@@ -94,7 +94,7 @@ public final class LocalNetworkMonitor {
         boolean needsIpv6 = !desired.addresses().stream().allMatch(Address::isV4);
         boolean ipv6Disabled = needsIpv6
                 && interfaceName != null
-                && HostNetworks.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackends.allInterfaces(interfaceName));
+                && HostNetworks.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackendFactory.allInterfaces(interfaceName));
         if (ipv6Disabled && !warnedAboutIpv6) {
             LOGGER.log(
                     Level.WARNING,
@@ -108,7 +108,7 @@ public final class LocalNetworkMonitor {
     /** Returns the current addresses of this host, excluding overlay addresses. */
     public Set<Address> addresses() {
         Set<String> overlayInterfaces =
-                interfaceName == null ? Set.of() : WireGuardBackends.allInterfaces(interfaceName);
+                interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
         return HostNetworks.attached().stream()
                 .filter(entry -> !overlayInterfaces.contains(entry.interfaceName()))
                 .map(HostNetworks.AttachedAddress::address)

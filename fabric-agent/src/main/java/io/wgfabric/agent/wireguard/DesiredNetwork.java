@@ -47,7 +47,8 @@ public record DesiredNetwork(
         }
         if (spare != null && spare.listenPort() == main.listenPort()) {
             throw new IllegalArgumentException(
-                    "the main and spare interfaces cannot both listen on port " + main.listenPort());
+                    "the main and spare interfaces cannot both listen on port " + main.listenPort()
+                            + "; the spare WireGuard interface, used during key rotation, needs its own port");
         }
         requireDisjoint(peers, spare != null);
     }
@@ -68,8 +69,8 @@ public record DesiredNetwork(
                         "node " + peer.nodeId() + " has the same ID, key or address as another node");
             }
             if (peer.slot() == ActualNetwork.SPARE && !hasSpare) {
-                throw new IllegalArgumentException(
-                        "peer " + peer.nodeId() + " is assigned to the spare interface, but this node has none");
+                throw new IllegalArgumentException("peer " + peer.nodeId()
+                        + " is assigned to the spare interface (used during key rotation), but this node has none");
             }
         }
     }

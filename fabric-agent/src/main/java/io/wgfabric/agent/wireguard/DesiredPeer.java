@@ -45,10 +45,12 @@ public record DesiredPeer(
     public DesiredPeer {
         allowedIps = Collections.unmodifiableSet(new TreeSet<>(allowedIps));
         if (slot != ActualNetwork.MAIN && slot != ActualNetwork.SPARE) {
-            throw new IllegalArgumentException("interface slot must be 0 or 1, got " + slot);
+            throw new IllegalArgumentException(
+                    "interface slot must be 0 or 1 (the main or the spare WireGuard interface), got " + slot);
         }
         if (slot == ActualNetwork.SPARE && spareKey == null) {
-            throw new IllegalArgumentException("node " + nodeId + " has no key for the spare interface");
+            throw new IllegalArgumentException("node " + nodeId
+                    + " has no key for the spare interface, which is used during WireGuard key rotation");
         }
         if (keepaliveSeconds < 0 || keepaliveSeconds > 65_535) {
             throw new IllegalArgumentException(

@@ -69,7 +69,7 @@ public final class PrivateKey {
     public byte[] secretBytes() {
         byte[] copy = bytes.clone();
         if (wiped) {
-            throw new IllegalStateException("private key has been wiped");
+            throw new IllegalStateException("private key has been wiped from memory and can no longer be used");
         }
         return copy;
     }

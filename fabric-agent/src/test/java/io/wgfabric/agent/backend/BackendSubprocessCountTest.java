@@ -63,7 +63,7 @@ class BackendSubprocessCountTest {
         Node node = testbed.add("a");
         String logScript = "echo \"$5\" >> " + commandLog() + "; exec \"$@\"";
         List<String> prefix = List.of("sh", "-c", logScript, "sh", "ip", "netns", "exec", node.namespace);
-        node.useBackend(WireGuardBackends.open(node.interfaceName, node.ownKeys, prefix));
+        node.useBackend(WireGuardBackendFactory.open(node.interfaceName, node.ownKeys, prefix));
         return node;
     }
 

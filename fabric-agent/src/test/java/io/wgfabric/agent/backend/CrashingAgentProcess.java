@@ -1,7 +1,7 @@
 package io.wgfabric.agent.backend;
 
 import io.wgfabric.agent.wireguard.DesiredNetwork;
-import io.wgfabric.agent.wireguard.KeyRotationStage;
+import io.wgfabric.agent.wireguard.KeyRotationTestStage;
 import io.wgfabric.agent.wireguard.NetworkChange;
 import io.wgfabric.agent.wireguard.Reconciler;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
@@ -26,9 +26,9 @@ final class CrashingAgentProcess {
      * these arguments: interface, namespace, stage, the peer's underlay address, and the number of changes.
      */
     public static void main(String[] args) {
-        WireGuardBackend backend =
-                WireGuardBackends.open(args[0], KeyRotationStage.keys(), List.of("ip", "netns", "exec", args[1]));
-        DesiredNetwork desired = KeyRotationStage.valueOf(args[2]).nodeState(Address.parse(args[3]));
+        WireGuardBackend backend = WireGuardBackendFactory.open(
+                args[0], KeyRotationTestStage.keys(), List.of("ip", "netns", "exec", args[1]));
+        DesiredNetwork desired = KeyRotationTestStage.valueOf(args[2]).nodeState(Address.parse(args[3]));
         List<NetworkChange> changes =
                 Reconciler.reconcile(desired, backend.read(), Instant.now()).changes();
         int maxChanges = Integer.parseInt(args[4]);
@@ -40,7 +40,7 @@ final class CrashingAgentProcess {
     private static String classPath() throws URISyntaxException {
         List<String> entries = new ArrayList<>();
         for (Class<?> type :
-                List.of(CrashingAgentProcess.class, WireGuardBackends.class, Address.class, X25519.class)) {
+                List.of(CrashingAgentProcess.class, WireGuardBackendFactory.class, Address.class, X25519.class)) {
             entries.add(Path.of(type.getProtectionDomain()
                             .getCodeSource()
                             .getLocation()
@@ -51,7 +51,7 @@ final class CrashingAgentProcess {
     }
 
     /** Runs the subprocess and returns whether it crashed before applying all changes. */
-    static boolean runUntilCrash(WireGuardTestbed.Node node, KeyRotationStage stage, Address peer, int changes)
+    static boolean runUntilCrash(WireGuardTestbed.Node node, KeyRotationTestStage stage, Address peer, int changes)
             throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -23,15 +23,15 @@ class HostCapabilitiesTest {
     @Test
     void detectsImplementationOnlyIfExecutable() throws Exception {
         Path program = tempDir.resolve("wireguard");
-        assertFalse(
-                WireGuardBackends.detectCapabilities(NAME, program.toString()).hasUserspace());
+        assertFalse(WireGuardBackendFactory.detectCapabilities(NAME, program.toString())
+                .hasUserspace());
         Files.writeString(program, "#!/bin/sh\n");
-        assertFalse(
-                WireGuardBackends.detectCapabilities(NAME, program.toString()).hasUserspace());
+        assertFalse(WireGuardBackendFactory.detectCapabilities(NAME, program.toString())
+                .hasUserspace());
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
 
-        WireGuardBackends.HostCapabilities capabilities =
-                WireGuardBackends.detectCapabilities(NAME, program.toString());
+        WireGuardBackendFactory.HostCapabilities capabilities =
+                WireGuardBackendFactory.detectCapabilities(NAME, program.toString());
 
         assertTrue(capabilities.hasUserspace());
         assertEquals(program.toString(), capabilities.implementation());
@@ -40,7 +40,7 @@ class HostCapabilitiesTest {
 
     @Test
     void detectionLeavesNoInterfaceBehind() throws Exception {
-        var unused = WireGuardBackends.detectCapabilities(NAME, "wireguard-go");
+        var unused = WireGuardBackendFactory.detectCapabilities(NAME, "wireguard-go");
 
         assertNull(NetworkInterface.getByName(NAME));
         assertNull(NetworkInterface.getByName(String.format(Locale.ROOT, "wgp%08x", NAME.hashCode())));

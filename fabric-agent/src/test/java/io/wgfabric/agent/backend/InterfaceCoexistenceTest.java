@@ -77,7 +77,7 @@ class InterfaceCoexistenceTest {
             Node a = testbed.add("a");
             testbed.converge();
             NetworkConfigException e = assertThrows(
-                    NetworkConfigException.class, () -> WireGuardBackends.requireCreatable(a.interfaceName));
+                    NetworkConfigException.class, () -> WireGuardBackendFactory.requireCreatable(a.interfaceName));
             assertTrue(String.valueOf(e.getMessage()).endsWith("use a different interface name for this node"));
         }
     }

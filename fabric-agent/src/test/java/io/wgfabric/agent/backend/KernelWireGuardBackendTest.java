@@ -70,7 +70,7 @@ class KernelWireGuardBackendTest {
         Files.writeString(script, SCRIPT);
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
         List<String> prefix = List.of(script.toString(), node.namespace);
-        WireGuardBackend backend = WireGuardBackends.open(node.interfaceName, node.ownKeys, prefix);
+        WireGuardBackend backend = WireGuardBackendFactory.open(node.interfaceName, node.ownKeys, prefix);
         assertInstanceOf(KernelWireGuardBackend.class, backend);
         node.useBackend(backend);
     }
@@ -135,7 +135,8 @@ class KernelWireGuardBackendTest {
         testbed.converge();
         a.ownKeys.clear();
         NetworkConfigException e = assertThrows(
-                NetworkConfigException.class, () -> WireGuardBackends.open(a.interfaceName, Set.of(), a.prefix()));
+                NetworkConfigException.class,
+                () -> WireGuardBackendFactory.open(a.interfaceName, Set.of(), a.prefix()));
         assertTrue(String.valueOf(e.getMessage()).contains("does not belong to this node"), e.getMessage());
     }
 }

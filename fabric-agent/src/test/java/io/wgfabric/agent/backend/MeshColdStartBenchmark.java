@@ -90,7 +90,7 @@ final class MeshColdStartBenchmark implements AutoCloseable {
             this.name = tag + "-" + number + "-0";
             this.pacer = new HandshakePacer(id());
             this.overlay = Address.parse("100.64." + number / 200 + "." + (1 + number % 200));
-            this.backend = WireGuardBackends.open(
+            this.backend = WireGuardBackendFactory.open(
                     name, Set.of(key.privateKey().publicKey()), List.of("ip", "netns", "exec", namespace));
         }
 

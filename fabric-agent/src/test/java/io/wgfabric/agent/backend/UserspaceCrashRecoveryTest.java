@@ -7,7 +7,7 @@ import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
-import io.wgfabric.agent.wireguard.KeyRotationStage;
+import io.wgfabric.agent.wireguard.KeyRotationTestStage;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.Reconciler;
 import io.wgfabric.api.net.PublicKey;
@@ -48,18 +48,19 @@ class UserspaceCrashRecoveryTest {
     void convergesToSameStateAfterAnyCrash() throws Exception {
         WireGuardTestbed.Node node = testbed.add("n");
         WireGuardTestbed.Node peer = testbed.add("p");
-        node.ownKeys.addAll(KeyRotationStage.keys());
-        peer.ownKeys.addAll(KeyRotationStage.keys());
-        int crashes = crashAfterEachChange(KeyRotationStage.INITIAL, null, node, peer);
-        WireGuardTestbed.PingStream forward =
-                node.startPing(KeyRotationStage.INITIAL.peerState().addresses().get(0));
+        node.ownKeys.addAll(KeyRotationTestStage.keys());
+        peer.ownKeys.addAll(KeyRotationTestStage.keys());
+        int crashes = crashAfterEachChange(KeyRotationTestStage.INITIAL, null, node, peer);
+        WireGuardTestbed.PingStream forward = node.startPing(
+                KeyRotationTestStage.INITIAL.peerState().addresses().get(0));
         WireGuardTestbed.PingStream reverse =
-                peer.startPing(KeyRotationStage.INITIAL.peerState().peers().get(0).allowedIps().stream()
+                peer.startPing(KeyRotationTestStage.INITIAL.peerState().peers().get(0).allowedIps().stream()
                         .findFirst()
                         .orElseThrow()
                         .address());
-        KeyRotationStage previous = KeyRotationStage.INITIAL;
-        for (KeyRotationStage stage : List.of(KeyRotationStage.values()).subList(1, KeyRotationStage.values().length)) {
+        KeyRotationTestStage previous = KeyRotationTestStage.INITIAL;
+        for (KeyRotationTestStage stage :
+                List.of(KeyRotationTestStage.values()).subList(1, KeyRotationTestStage.values().length)) {
             crashes += crashAfterEachChange(stage, previous, node, peer);
             previous = stage;
         }
@@ -73,8 +74,8 @@ class UserspaceCrashRecoveryTest {
 
     /** Moves the agent to a key rotation stage, crashing it after each change, and returns the crash count. */
     private static int crashAfterEachChange(
-            KeyRotationStage stage,
-            @Nullable KeyRotationStage previous,
+            KeyRotationTestStage stage,
+            @Nullable KeyRotationTestStage previous,
             WireGuardTestbed.Node node,
             WireGuardTestbed.Node peer)
             throws Exception {
@@ -99,7 +100,7 @@ class UserspaceCrashRecoveryTest {
         return changes - 1;
     }
 
-    private static void converge(KeyRotationStage stage, WireGuardTestbed.Node node, WireGuardTestbed.Node peer) {
+    private static void converge(KeyRotationTestStage stage, WireGuardTestbed.Node node, WireGuardTestbed.Node peer) {
         Awaitility.await()
                 .atMost(Duration.ofSeconds(45))
                 .pollDelay(Duration.ZERO)

@@ -243,7 +243,7 @@ class UserspaceWireGuardBackendTest {
         testbed.converge();
         a.awaitPing(b.v4);
         ActualNetwork before = a.backend().read();
-        WireGuardBackend reopened = WireGuardBackends.open(a.interfaceName, a.ownKeys, a.prefix());
+        WireGuardBackend reopened = WireGuardBackendFactory.open(a.interfaceName, a.ownKeys, a.prefix());
         assertEquals(before.main().publicKey(), reopened.read().main().publicKey());
         a.useBackend(reopened);
         assertEquals(List.of(), a.reconcile().changes());
@@ -297,7 +297,7 @@ class UserspaceWireGuardBackendTest {
     void rejectsForeignInterface() {
         Node a = testbed.add("a");
         testbed.converge();
-        String message = failureMessage(() -> WireGuardBackends.open(a.interfaceName, Set.of(), a.prefix()));
+        String message = failureMessage(() -> WireGuardBackendFactory.open(a.interfaceName, Set.of(), a.prefix()));
         assertTrue(message.contains("interface " + a.interfaceName + " does not belong to this node"));
         assertEquals(List.of(), a.reconcile().changes());
     }
@@ -312,7 +312,7 @@ class UserspaceWireGuardBackendTest {
 
     @Test
     void reportsMissingCapNetAdmin() {
-        String message = failureMessage(() -> WireGuardBackends.open(
+        String message = failureMessage(() -> WireGuardBackendFactory.open(
                 "wgf0", Set.of(), List.of("setpriv", "--reuid=65534", "--clear-groups", "--inh-caps=-all")));
         assertTrue(message.contains("CAP_NET_ADMIN"), message);
     }
@@ -321,7 +321,7 @@ class UserspaceWireGuardBackendTest {
     void reportsMissingImplementation() {
         Node a = testbed.add("a");
         String message = failureMessage(
-                () -> WireGuardBackends.open(a.interfaceName, Set.of(), a.prefix(), "no-such-wireguard"));
+                () -> WireGuardBackendFactory.open(a.interfaceName, Set.of(), a.prefix(), "no-such-wireguard"));
         assertTrue(message.contains("'no-such-wireguard' is not installed"), message);
     }
 

@@ -268,7 +268,7 @@ public final class WireGuardTestbed implements AutoCloseable {
 
         public WireGuardBackend backend() {
             if (backend == null) {
-                backend = WireGuardBackends.open(interfaceName, ownKeys, prefix());
+                backend = WireGuardBackendFactory.open(interfaceName, ownKeys, prefix());
             }
             return backend;
         }

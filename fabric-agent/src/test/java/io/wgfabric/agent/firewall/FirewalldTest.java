@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.backend.WireGuardTestbed;
 import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.api.net.Prefix;
@@ -65,7 +65,7 @@ class FirewalldTest {
                         PacketFilterTest.canReach(client, server.v4, 5432),
                         "firewalld should block the port by default");
                 FirewallExceptions exceptions =
-                        new FirewallExceptions(WireGuardBackends.interfaceNames(server.interfaceName), runner);
+                        new FirewallExceptions(WireGuardBackendFactory.interfaceNames(server.interfaceName), runner);
                 exceptions.apply(POOLS, false);
                 assertTrue(PacketFilterTest.canReach(client, server.v4, 5432));
                 assertTrue(PacketFilterTest.canReach(client, server.v6, 5432));
@@ -73,7 +73,7 @@ class FirewalldTest {
                 // A reload, as after a configuration change, discards firewalld's runtime settings.
                 assertTrue(runner.run("firewall-cmd", "--complete-reload").isSuccess());
                 trustUnderlay(runner);
-                new FirewallExceptions(WireGuardBackends.interfaceNames(server.interfaceName), runner)
+                new FirewallExceptions(WireGuardBackendFactory.interfaceNames(server.interfaceName), runner)
                         .apply(POOLS, false);
                 assertTrue(PacketFilterTest.canReach(client, server.v4, 5432));
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.backend.WireGuardTestbed;
 import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.api.net.Address;
@@ -66,7 +66,8 @@ class PacketFilterTest {
     }
 
     private static PacketFilter filter(WireGuardTestbed.Node node, NftablesFirewall firewall) {
-        return new PacketFilter(firewall, node.interfaceName, WireGuardBackends.interfaceNames(node.interfaceName));
+        return new PacketFilter(
+                firewall, node.interfaceName, WireGuardBackendFactory.interfaceNames(node.interfaceName));
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.backend.WireGuardTestbed;
 import io.wgfabric.agent.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.wireguard.ActualInterface;
@@ -55,7 +55,7 @@ class LinkMonitorTest {
                 wrapper,
                 "#!/bin/sh\necho \"$*\" >>'" + commandLog + "'\nexec " + String.join(" ", a.prefix()) + " \"$@\"\n");
         Files.setPosixFilePermissions(wrapper, PosixFilePermissions.fromString("rwx------"));
-        a.useBackend(WireGuardBackends.open(a.interfaceName, a.ownKeys, List.of(wrapper.toString())));
+        a.useBackend(WireGuardBackendFactory.open(a.interfaceName, a.ownKeys, List.of(wrapper.toString())));
     }
 
     @AfterEach

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.JoinClient;
-import io.wgfabric.agent.LocalStatus;
+import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.agent.underlay.HostNetworks.AttachedAddress;
@@ -119,7 +119,7 @@ class HostNetworksTest {
 
         assertEquals(
                 List.of("cluster pool 10.80.0.0/16 overlaps with 10.80.3.0/24 on local interface eth1"),
-                LocalStatus.warnings(
+                LocalNodeStatus.warnings(
                         netmap, "wgf0", List.of(attached("eth1", "10.80.3.4", 24), attached("wgf1", "10.80.0.1", 32))));
     }
 

@@ -45,7 +45,8 @@ public record NodeEndpoints(
             throw new IllegalArgumentException("a node can advertise at most " + Limits.MAX_ENDPOINTS + " endpoints");
         }
         if (mainPort == sparePort) {
-            throw new IllegalArgumentException("main and spare interfaces must use different ports");
+            throw new IllegalArgumentException("main and spare interfaces must use different ports, because"
+                    + " both WireGuard interfaces listen during a key rotation");
         }
         checkPort(mainPort);
         checkPort(sparePort);

@@ -23,7 +23,8 @@ public record NodeKeys(
         Objects.requireNonNull(spare);
 
         if ((mainGeneration != null && mainGeneration < 1) || (spareGeneration != null && spareGeneration < 1)) {
-            throw new IllegalArgumentException("PSK generation must be at least 1");
+            throw new IllegalArgumentException(
+                    "PSK generation must be at least 1: it is the version number of the pre-shared keys");
         }
     }
 
@@ -40,10 +41,12 @@ public record NodeKeys(
     public void requireValidForAgent(Role role) {
         if (role == Role.DEVICE) {
             throw new IllegalArgumentException(
-                    "cannot join an agent with the device role; open" + " the token's link or use 'fabric device add'");
+                    "cannot join an agent with the device role, because devices run WireGuard"
+                            + " without an agent; open the token's link or use 'fabric device add'");
         }
         if (main.equals(spare)) {
-            throw new IllegalArgumentException("main and spare interfaces must use different keys");
+            throw new IllegalArgumentException(
+                    "a node's main and spare interfaces must use different keys (WireGuard public keys)");
         }
     }
 

@@ -23,13 +23,14 @@ public record TunnelReport(
     private static final long MAX_SECONDS = 1_000_000_000L;
 
     private static final String FORMAT_ERROR =
-            "pair report must have the form 'n-0123456789abc 12', '… -' or '… via n-…'";
+            "invalid tunnel report: expected a peer's node ID followed by the handshake age"
+                    + " in seconds, '-' (no handshake) or 'via RELAY_ID', e.g. 'n-0123456789abc 12'";
 
     public TunnelReport {
         Objects.requireNonNull(other);
         if (handshakeSeconds != null && (via != null || handshakeSeconds < 0 || handshakeSeconds > MAX_SECONDS)) {
-            throw new IllegalArgumentException(
-                    "handshake age must be 0 to " + MAX_SECONDS + " s and is allowed only for a direct path");
+            throw new IllegalArgumentException("invalid tunnel report: handshake age must be 0 to " + MAX_SECONDS
+                    + " seconds, and must be omitted for a relayed tunnel");
         }
         if (other.equals(via)) {
             throw new IllegalArgumentException("a peer cannot be its own relay");

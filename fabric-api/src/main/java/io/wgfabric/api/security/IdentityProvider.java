@@ -54,8 +54,8 @@ public record IdentityProvider(
         }
         if (!scopes.contains("openid") || roles.isEmpty() || scopes.size() + roles.size() > MAX_ITEMS) {
             throw new IllegalArgumentException(
-                    "identity provider needs the openid scope and at least one group role, with at most " + MAX_ITEMS
-                            + " scopes and roles in total");
+                    "identity provider needs the openid scope and at least one group mapped to a role; at most "
+                            + MAX_ITEMS + " scopes and roles are allowed in total");
         }
         boolean printable = Stream.of(List.of(client, groupsClaim), scopes, roles.keySet())
                 .flatMap(Collection::stream)
@@ -67,7 +67,8 @@ public record IdentityProvider(
                     + MAX_LENGTH + " printable characters");
         }
         if (recheck.compareTo(MIN_RECHECK) < 0 || recheck.compareTo(MAX_RECHECK) > 0) {
-            throw new IllegalArgumentException("recheck interval must be between 5 seconds and 1 hour");
+            throw new IllegalArgumentException(
+                    "identity provider's account recheck interval must be between 5 seconds and 1 hour");
         }
     }
 

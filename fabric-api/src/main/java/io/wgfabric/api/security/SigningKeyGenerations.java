@@ -21,7 +21,8 @@ public record SigningKeyGenerations(int oldest, int used, int newest, Instant si
         Objects.requireNonNull(since);
         if (oldest < 1 || used < oldest || newest < used || newest > oldest + 1) {
             throw new IllegalArgumentException(
-                    "invalid signing key generations: must satisfy 1 <= oldest <= used <= newest <= oldest + 1");
+                    "invalid signing key generations: the oldest trusted version must be at least 1,"
+                            + " and the newest at most one higher; the version in use must be one of the two");
         }
     }
 

@@ -22,7 +22,7 @@ public enum SigningKeyType {
                 return key;
             }
         }
-        throw new IllegalArgumentException("invalid signing key: must be 'token', 'config' or 'authority'");
+        throw new IllegalArgumentException("invalid signing key type: must be 'token', 'config' or 'authority'");
     }
 
     public String text() {

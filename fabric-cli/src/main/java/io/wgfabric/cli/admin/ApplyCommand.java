@@ -5,7 +5,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.cli.output.ConfirmationPrompt;
-import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.YamlCodec;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.core.storage.AtomicFiles;
@@ -113,7 +113,7 @@ public final class ApplyCommand extends ApiCommand {
                 : client.api().testPolicy(policy).value().failures();
         if (!failures.isEmpty()) {
             throw new IOException(
-                    "nothing was changed because the policy's tests failed: " + TableCells.join(failures));
+                    "nothing was changed because the policy's tests failed: " + TableCellFormatter.join(failures));
         }
     }
 

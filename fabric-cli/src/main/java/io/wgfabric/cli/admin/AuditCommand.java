@@ -1,7 +1,7 @@
 package io.wgfabric.cli.admin;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.Subcommands;
@@ -85,7 +85,10 @@ public final class AuditCommand extends ApiCommand {
                     + " printed, so that an interrupted export resumes without gaps.")
     private @Nullable Path cursorFile;
 
-    @Option(names = "--verify", description = "Verify the hash chain and report the first invalid entry.")
+    @Option(
+            names = "--verify",
+            description =
+                    "Verify the hash chain of the audit log to detect tampering, and report the first invalid entry.")
     private boolean verify;
 
     @Option(names = "--file", paramLabel = "FILE", description = "With --verify: verify an exported file offline.")
@@ -220,9 +223,9 @@ public final class AuditCommand extends ApiCommand {
             List<Object> row = new ArrayList<>(
                     List.of(entry.number(), entry.time(), entry.actor().id()));
             Stream.of(entry.actor().from(), entry.action(), entry.subject(), entry.outcome(), entry.detail())
-                    .forEach(cell -> row.add(TableCells.text(cell)));
+                    .forEach(cell -> row.add(TableCellFormatter.text(cell)));
             if (wide) {
-                row.addAll(List.of(entry.revision(), entry.request(), TableCells.text(entry.manager())));
+                row.addAll(List.of(entry.revision(), entry.request(), TableCellFormatter.text(entry.manager())));
             }
             table.row(row);
         }

@@ -1,6 +1,6 @@
 package io.wgfabric.cli.admin;
 
-import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.storage.AtomicFiles;
 import java.io.IOException;
@@ -35,7 +35,7 @@ public final class BackupCommand implements Callable<Integer> {
     private @Nullable CommandSpec spec;
 
     @Mixin
-    private ClientOptions client = new ClientOptions();
+    private ApiClientOptions client = new ApiClientOptions();
 
     @Parameters(paramLabel = "FILE", description = "Output file. Must not exist.")
     private @Nullable Path file;

@@ -209,7 +209,8 @@ public record ClusterConfig(
 
     private static void requireValues(JsonNode value, String path) {
         if (value.isNull()) {
-            throw new IllegalArgumentException(path + " has no value; omit it, or use [], {} or none");
+            throw new IllegalArgumentException(
+                    path + " has no value; omit it, or use [], {} or none to set it to empty");
         }
         value.properties().forEach(field -> requireValues(field.getValue(), path + "[\"" + field.getKey() + "\"]"));
         if (value.isArray()) {

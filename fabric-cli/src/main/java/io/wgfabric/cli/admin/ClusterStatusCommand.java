@@ -1,6 +1,6 @@
 package io.wgfabric.cli.admin;
 
-import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.WatchOption;
 import io.wgfabric.cli.support.ApiCommand;
@@ -32,7 +32,7 @@ public final class ClusterStatusCommand extends ApiCommand {
     }
 
     static String format(StatusResponse status, boolean wide) {
-        List<ManagerInfo> managers = TableCells.sortedByName(status.managers(), ManagerInfo::name);
+        List<ManagerInfo> managers = TableCellFormatter.sortedByName(status.managers(), ManagerInfo::name);
         StringBuilder out = new StringBuilder();
         appendField(out, "Cluster", status.cluster());
         appendField(out, "Served by", status.manager().name() + ", version " + status.version());
@@ -47,8 +47,8 @@ public final class ClusterStatusCommand extends ApiCommand {
             appendField(out, "Time", status.time().trouble());
         }
         String digestRevision = status.digestRevision() == null ? "" : " at revision " + status.digestRevision();
-        appendField(out, "Digest", TableCells.text(status.digest()) + digestRevision);
-        appendField(out, "Pools", TableCells.join(status.pools()));
+        appendField(out, "Digest", TableCellFormatter.text(status.digest()) + digestRevision);
+        appendField(out, "Pools", TableCellFormatter.join(status.pools()));
         String counts = Stream.of("online", "suspect", "offline", "pending", "quarantined")
                 .map(state -> status.nodes().getOrDefault(state, 0) + " " + state)
                 .collect(Collectors.joining(", "));
@@ -67,7 +67,11 @@ public final class ClusterStatusCommand extends ApiCommand {
         TextTable table = TextTable.of(header);
         for (ManagerInfo manager : managers) {
             List<Object> row = new ArrayList<>(List.of(
-                    manager.id(), manager.name(), manager.role(), manager.status(), TableCells.text(manager.api())));
+                    manager.id(),
+                    manager.name(),
+                    manager.role(),
+                    manager.status(),
+                    TableCellFormatter.text(manager.api())));
             if (wide) {
                 boolean isVoter = status.voters().contains(manager.id().text());
                 row.addAll(List.of(isVoter ? "yes" : "no", "level " + manager.supports()));
@@ -90,7 +94,7 @@ public final class ClusterStatusCommand extends ApiCommand {
     private static void appendField(StringBuilder out, String label, @Nullable Object value) {
         out.append(label)
                 .append(" ".repeat(14 - label.length()))
-                .append(TableCells.text(value))
+                .append(TableCellFormatter.text(value))
                 .append('\n');
     }
 }

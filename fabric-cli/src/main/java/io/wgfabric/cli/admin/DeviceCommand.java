@@ -8,7 +8,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.cli.output.ConfirmationPrompt;
-import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
@@ -195,9 +195,8 @@ public final class DeviceCommand {
             List<String> extensions = DeviceConfigWriter.extensions(platform);
             if (outputFile == null) {
                 if (extensions.size() > 1) {
-                    throw new IllegalArgumentException(
-                            "this platform needs two files; specify the first one, e.g. --out fabric"
-                                    + extensions.get(0));
+                    throw new IllegalArgumentException("this platform needs two files for its configuration;"
+                            + " specify the first one, e.g. --out fabric" + extensions.get(0));
                 }
                 return List.of();
             }
@@ -234,16 +233,16 @@ public final class DeviceCommand {
             Instant now = Instant.now();
             TextTable table = new TextTable(
                     "NAME", "STATUS", "ADDRESS", "GATEWAY", "HANDSHAKE", "RECEIVED/SENT", "ENDPOINT", "EXPIRES");
-            for (NodeInfo node : TableCells.sortedByName(devices, NodeInfo::name)) {
+            for (NodeInfo node : TableCellFormatter.sortedByName(devices, NodeInfo::name)) {
                 DeviceState state = Objects.requireNonNull(node.device());
                 table.row(
                         node.name(),
                         NodeCommand.colorStatus(node.standing().status()),
                         node.addresses().get(0),
-                        TableCells.text(state.gateway()),
+                        TableCellFormatter.text(state.gateway()),
                         TimeFormat.formatRelative(node.lastSeen(), now),
                         NodeCommand.formatTraffic(node),
-                        TableCells.text(state.endpoint()),
+                        TableCellFormatter.text(state.endpoint()),
                         TimeFormat.formatRelative(state.expires(), now));
             }
             return table.toString();
@@ -334,7 +333,7 @@ public final class DeviceCommand {
         GatewaySettings shared = gateways.shared();
         return shared == null
                 ? "No gateways yet; the managers become gateways when the first device is added.\n"
-                : "Gateways     " + TableCells.join(gateways.nodes()) + "\nEndpoint     " + shared.endpoint()
+                : "Gateways     " + TableCellFormatter.join(gateways.nodes()) + "\nEndpoint     " + shared.endpoint()
                         + "\nPublic key   " + shared.key() + "\nDNS server   "
                         + shared.addresses().get(0) + "\n";
     }
@@ -368,7 +367,8 @@ public final class DeviceCommand {
 
         @Option(
                 names = "--allow-no-exit-node",
-                description = "Import even if the server provided internet access and the gateways are not exit nodes.")
+                description = "Import even if devices will lose internet access because the old"
+                        + " server provided it and the gateways are not exit nodes.")
         private boolean noExit;
 
         @Override

@@ -5,7 +5,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Endpoint;
-import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ApiCommand;
 import io.wgfabric.cli.support.Subcommands;
@@ -43,12 +43,12 @@ public final class DnsCommand {
         public Integer call() throws IOException {
             printer.print(client.api().getDns(), dns -> {
                 TextTable table = new TextTable("NAME", "TYPE", "TARGET", "SOURCE");
-                for (DnsNameInfo row : TableCells.sortedByName(dns.names(), DnsNameInfo::name)) {
+                for (DnsNameInfo row : TableCellFormatter.sortedByName(dns.names(), DnsNameInfo::name)) {
                     table.row(
                             row.name() + "." + dns.domain(), row.type(), row.target(), row.node() ? "node" : "record");
                 }
                 for (DnsSettings.Upstream upstream : dns.upstreams()) {
-                    table.row(upstream.domain(), "NS", TableCells.join(upstream.servers()), "upstream");
+                    table.row(upstream.domain(), "NS", TableCellFormatter.join(upstream.servers()), "upstream");
                 }
                 return table.toString();
             });

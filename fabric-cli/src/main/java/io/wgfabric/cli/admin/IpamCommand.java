@@ -4,11 +4,11 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PoolUsage;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.support.AddressPoolOptions;
 import io.wgfabric.cli.support.ApiCommand;
-import io.wgfabric.cli.support.PoolOptions;
 import io.wgfabric.cli.support.Subcommands;
 import io.wgfabric.core.wire.AddressInfo;
 import io.wgfabric.manager.client.FabricClient;
@@ -67,9 +67,9 @@ public final class IpamCommand {
             for (AddressInfo row : addressRows) {
                 addresses.row(
                         row.address(),
-                        TableCells.label(row.state()),
-                        TableCells.text(row.name()),
-                        TableCells.text(row.reservedFor() == null ? row.token() : row.reservedFor()),
+                        TableCellFormatter.label(row.state()),
+                        TableCellFormatter.text(row.name()),
+                        TableCellFormatter.text(row.reservedFor() == null ? row.token() : row.reservedFor()),
                         TimeFormat.formatRelative(row.usableFrom(), now));
             }
             return pools + "\n" + addresses;
@@ -107,7 +107,8 @@ public final class IpamCommand {
 
     @Command(
             name = "release",
-            description = "Remove an address reservation, or end the cool-down of an unreserved address early.",
+            description = "Remove an address reservation. For an unreserved address, end the"
+                    + " cool-down (the wait before a freed address is reused) early.",
             footerHeading = "%nExamples:%n",
             footer = "  fabric ipam release 10.120.0.9")
     static final class ReleaseCommand extends ApiCommand {
@@ -121,7 +122,8 @@ public final class IpamCommand {
         public Integer call() throws IOException {
             printer.print(
                     client.api().releaseAddress(address),
-                    row -> "Released address " + address + "; it is now " + TableCells.label(row.state()) + ".\n");
+                    row -> "Released address " + address + "; it is now " + TableCellFormatter.label(row.state())
+                            + ".\n");
             return 0;
         }
     }
@@ -134,7 +136,7 @@ public final class IpamCommand {
     static final class AddPoolCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "CIDR",
-                converter = PoolOptions.PrefixConverter.class,
+                converter = AddressPoolOptions.PrefixConverter.class,
                 description = "Prefix within 10/8, 172.16/12, 192.168/16, 100.64/10"
                         + " or fd00::/8. Must not overlap another pool.")
         private @Nullable Prefix pool;

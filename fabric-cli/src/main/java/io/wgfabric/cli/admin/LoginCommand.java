@@ -5,7 +5,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.cli.output.OutputPrinter;
 import io.wgfabric.cli.output.Terminal;
-import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.cli.support.ContextStore;
 import io.wgfabric.cli.support.ManagerAddressOption;
 import io.wgfabric.core.codec.Json;
@@ -38,8 +38,8 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "login",
-        description = "Sign in through the cluster's identity provider. With an operator credential,"
-                + " print a one-time sign-in link for the web UI instead.",
+        description = "Sign in through the cluster's identity provider. If you already have an operator"
+                + " credential, print a one-time sign-in link for the web UI instead.",
         footerHeading = "%nExamples:%n",
         footer = {
             "  fabric operator login --manager HOST --pin PIN    copy this from the web UI",
@@ -49,7 +49,7 @@ final class LoginCommand implements Callable<Integer> {
     private static final Pattern PIN_PATTERN = Pattern.compile("(c-[0-9a-v]{13})\\.([0-9a-f]{64})");
 
     @Mixin
-    private ClientOptions clientOptions = new ClientOptions();
+    private ApiClientOptions clientOptions = new ApiClientOptions();
 
     @Mixin
     private OutputPrinter printer = new OutputPrinter();

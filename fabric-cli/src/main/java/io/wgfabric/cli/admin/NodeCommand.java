@@ -4,7 +4,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.output.AnsiColor;
 import io.wgfabric.cli.output.ConfirmationPrompt;
-import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
 import io.wgfabric.cli.output.WatchOption;
@@ -98,7 +98,7 @@ public final class NodeCommand {
         }
 
         private static String names(List<NodeInfo> nodes) {
-            return TableCells.sortedByName(nodes, NodeInfo::name).stream()
+            return TableCellFormatter.sortedByName(nodes, NodeInfo::name).stream()
                     .map(node -> node.name() + "\n")
                     .collect(Collectors.joining());
         }
@@ -355,7 +355,7 @@ public final class NodeCommand {
             printer.print(
                     response,
                     row -> "Tags of node " + row.name() + ": "
-                            + TableCells.join(row.joining().tags()) + "\n");
+                            + TableCellFormatter.join(row.joining().tags()) + "\n");
             return 0;
         }
     }
@@ -504,26 +504,31 @@ public final class NodeCommand {
             header.addAll(WIDE_COLUMNS);
         }
         TextTable table = TextTable.of(header);
-        for (NodeInfo node : TableCells.sortedByName(nodes, NodeInfo::name)) {
+        for (NodeInfo node : TableCellFormatter.sortedByName(nodes, NodeInfo::name)) {
             List<Object> row = new ArrayList<>(List.of(
                     node.id(),
                     node.name(),
-                    TableCells.role(node.role()),
+                    TableCellFormatter.role(node.role()),
                     colorStatus(node.standing().status()),
-                    TableCells.join(node.addresses()),
+                    TableCellFormatter.join(node.addresses()),
                     TimeFormat.formatRelative(node.lastSeen(), now),
-                    TableCells.text(node.rotation())));
+                    TableCellFormatter.text(node.rotation())));
             if (wide) {
                 Optional<HeartbeatInfo> heartbeat = Optional.ofNullable(node.heard());
                 row.addAll(List.of(
                         TimeFormat.formatRelative(node.standing().statusSince(), now),
-                        TableCells.text(node.standing().cause()),
-                        TableCells.text(heartbeat.map(HeartbeatInfo::version).orElse(null)),
-                        TableCells.text(heartbeat.map(HeartbeatInfo::backend).orElse(null)),
-                        TableCells.text(heartbeat.map(HeartbeatInfo::peers).orElse(null)),
-                        TableCells.text(heartbeat.map(HeartbeatInfo::from).orElse(null)),
-                        TableCells.text(heartbeat.map(HeartbeatInfo::applied).orElse(null)),
-                        TableCells.join(node.joining().tags()),
+                        TableCellFormatter.text(node.standing().cause()),
+                        TableCellFormatter.text(
+                                heartbeat.map(HeartbeatInfo::version).orElse(null)),
+                        TableCellFormatter.text(
+                                heartbeat.map(HeartbeatInfo::backend).orElse(null)),
+                        TableCellFormatter.text(
+                                heartbeat.map(HeartbeatInfo::peers).orElse(null)),
+                        TableCellFormatter.text(
+                                heartbeat.map(HeartbeatInfo::from).orElse(null)),
+                        TableCellFormatter.text(
+                                heartbeat.map(HeartbeatInfo::applied).orElse(null)),
+                        TableCellFormatter.join(node.joining().tags()),
                         TimeFormat.formatRelative(node.joining().joined(), now),
                         formatTraffic(node)));
             }
@@ -536,11 +541,13 @@ public final class NodeCommand {
     static String formatTraffic(NodeInfo node) {
         DeviceState device = node.device();
         if (device != null) {
-            return TableCells.bytes(device.receivedBytes()) + "/" + TableCells.bytes(device.sentBytes());
+            return TableCellFormatter.bytes(device.receivedBytes()) + "/"
+                    + TableCellFormatter.bytes(device.sentBytes());
         }
         return Optional.ofNullable(node.heard())
                 .map(HeartbeatInfo::traffic)
-                .map(traffic -> TableCells.bytes(traffic.receivedBytes()) + "/" + TableCells.bytes(traffic.sentBytes()))
+                .map(traffic -> TableCellFormatter.bytes(traffic.receivedBytes()) + "/"
+                        + TableCellFormatter.bytes(traffic.sentBytes()))
                 .orElse("-");
     }
 

@@ -1,9 +1,9 @@
 package io.wgfabric.cli.admin;
 
+import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.cli.support.ApiCommand;
-import io.wgfabric.cli.support.ClientOptions;
 import io.wgfabric.cli.support.PassphraseOptions;
-import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.ManagerServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -63,9 +63,9 @@ public final class SealingKeyCommands {
             if (spec == null) {
                 throw new IllegalStateException("field was not injected by picocli");
             }
-            Path directory = ClientOptions.resolveDataDir(dataDir);
+            Path directory = ApiClientOptions.resolveDataDir(dataDir);
             Path file = change.file;
-            FabricServer.changePassphrase(directory, current, file == null ? null : PassphraseOptions.readFile(file));
+            ManagerServer.changePassphrase(directory, current, file == null ? null : PassphraseOptions.readFile(file));
             spec.commandLine()
                     .getOut()
                     .println(

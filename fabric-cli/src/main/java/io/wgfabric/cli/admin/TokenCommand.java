@@ -4,7 +4,7 @@ import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.output.ConfirmationPrompt;
-import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.TimeFormat;
@@ -182,7 +182,7 @@ public final class TokenCommand {
             TokenInfo token = created.row();
             int uses = token.uses();
             boolean notYetValid = token.notBefore().isAfter(Instant.now());
-            String roleName = TableCells.role(token.role());
+            String roleName = TableCellFormatter.role(token.role());
             boolean device = roleName.equals("device");
             String joinCommand = created.joinCommand();
             String quantity = uses == 0
@@ -275,17 +275,17 @@ public final class TokenCommand {
             int uses = token.uses();
             List<Object> row = new ArrayList<>(List.of(
                     token.id(),
-                    TableCells.role(token.role()),
+                    TableCellFormatter.role(token.role()),
                     token.state(),
                     token.used() + "/" + (uses == 0 ? "unlimited" : uses),
                     TimeFormat.formatRelative(token.expires(), now),
-                    TableCells.join(token.tags()),
+                    TableCellFormatter.join(token.tags()),
                     token.nodes().size()));
             if (wide) {
                 row.addAll(List.of(
                         TimeFormat.formatRelative(token.created(), now),
                         TimeFormat.formatRelative(token.notBefore(), now),
-                        TableCells.text(token.address()),
+                        TableCellFormatter.text(token.address()),
                         token.ephemeral() ? "yes" : "no",
                         token.needsApproval() ? "required" : "no"));
             }

@@ -3,7 +3,7 @@ package io.wgfabric.cli.cds;
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
@@ -100,7 +100,7 @@ final class AgentCdsTraining {
         try {
             // Every command is replaced by 'true', so nothing changes and no routing rule is found afterwards.
             Address address = Address.parse("192.0.2.1");
-            WireGuardBackends.open("wgf0", Set.of(), List.of("true"))
+            WireGuardBackendFactory.open("wgf0", Set.of(), List.of("true"))
                     .applyRouting(new RouteConfig(
                             List.of(address),
                             List.of(address.toPrefix()),

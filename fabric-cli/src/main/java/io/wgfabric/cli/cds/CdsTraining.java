@@ -5,8 +5,8 @@ import io.wgfabric.cli.FabricCommand;
 import io.wgfabric.cli.FabricMain;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.javalin.http.RestServer;
-import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.InProcessAgentLauncher;
+import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.ReplicatedLogFactory;
 import io.wgfabric.manager.server.ServerEnvironment;
 import io.wgfabric.manager.storage.ServerSettings;
@@ -74,7 +74,7 @@ public final class CdsTraining {
                 InstantSource.system(),
                 progress -> {});
         List<Prefix> pools = List.of(Prefix.parse("100.64.0.0/16"));
-        try (FabricServer server = FabricServer.init(data, settings, pools, environment)) {
+        try (ManagerServer server = ManagerServer.init(data, settings, pools, environment)) {
             String name = server.self().name().text();
             String context = data.resolve("operator.json").toString();
             runCli("token", "create", "--role", "peer", "-o", "json", "--context", context);

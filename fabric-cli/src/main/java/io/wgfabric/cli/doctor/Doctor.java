@@ -1,9 +1,9 @@
 package io.wgfabric.cli.doctor;
 
-import io.wgfabric.agent.LocalStatus;
+import io.wgfabric.agent.LocalNodeStatus;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
@@ -108,8 +108,8 @@ final class Doctor {
     private void checkHost(NodeInstallation installation) {
         add(HostChecks.checkPrivileges(HostProbe.privileges(), installation.hasTunnel()));
         if (installation.hasTunnel()) {
-            WireGuardBackends.HostCapabilities capabilities =
-                    WireGuardBackends.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
+            WireGuardBackendFactory.HostCapabilities capabilities =
+                    WireGuardBackendFactory.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
             findings.addAll(HostChecks.checkPrograms(capabilities));
             if (!capabilities.hasKernelSupport()) {
                 add(HostChecks.checkInotify(
@@ -216,7 +216,8 @@ final class Doctor {
 
     private void checkManagers(NodeInstallation installation, ManagerApiClientFactory.ClientWithTrust connection)
             throws IOException {
-        List<ManagerReport> reports = new ManagerProbe(connection.client(), connection.trust(), clock).probeAll();
+        List<ManagerReport> reports =
+                new ManagerStatusCollector(connection.client(), connection.trust(), clock).probeAll();
         for (ManagerReport report : reports) {
             boolean unreachable =
                     report.error() != null && report.error().type().equals("unreachable");
@@ -249,16 +250,16 @@ final class Doctor {
 
     private void checkRouting(NodeStore node, IdentityStore.Identity identity, String startCommand) {
         try {
-            Netmap netmap = LocalStatus.netmap(node, identity);
+            Netmap netmap = LocalNodeStatus.netmap(node, identity);
             add(NodeChecks.checkRouting(
                     String.valueOf(identity.interfaceName()),
-                    LocalStatus.findRouteLeak(netmap, identity.node()).orElse(null)));
+                    LocalNodeStatus.findRouteLeak(netmap, identity.node()).orElse(null)));
             GatewaySettings gateways = netmap.gateways();
             if (gateways != null
                     && netmap.member(identity.node())
                             .filter(Netmap.Member::isGateway)
                             .isPresent()) {
-                String name = WireGuardBackends.deviceInterface(String.valueOf(identity.interfaceName()));
+                String name = WireGuardBackendFactory.deviceInterface(String.valueOf(identity.interfaceName()));
                 add(NodeChecks.checkInterface(
                         new InterfaceState(
                                 name,
@@ -271,7 +272,7 @@ final class Doctor {
                 HostProbe.offloadFeatures()
                         .forEach((link, features) -> findings.addAll(HostChecks.checkOffloads(link, features)));
             }
-            LocalStatus.firewallConflicts(netmap, identity)
+            LocalNodeStatus.firewallConflicts(netmap, identity)
                     .forEach(conflict -> add(NodeChecks.firewallFinding(conflict)));
         } catch (IOException e) {
             add(Finding.failed("way", "this node has no netmap", String.valueOf(e.getMessage())));

@@ -3,9 +3,9 @@ package io.wgfabric.cli.doctor;
 import io.wgfabric.cli.doctor.Finding.Severity;
 import io.wgfabric.cli.output.AnsiColor;
 import io.wgfabric.cli.output.OutputPrinter;
-import io.wgfabric.cli.output.TableCells;
+import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
-import io.wgfabric.cli.support.ClientOptions;
+import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.manager.client.FabricClient;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -35,7 +35,7 @@ public final class DoctorCommand implements Callable<Integer> {
     private static final int MAX_WIDTH = 80;
 
     @Mixin
-    private ClientOptions client = new ClientOptions();
+    private ApiClientOptions client = new ApiClientOptions();
 
     @Mixin
     private OutputPrinter printer = new OutputPrinter();
@@ -83,7 +83,7 @@ public final class DoctorCommand implements Callable<Integer> {
         Comparator<Finding> worstFirst = Comparator.comparing(Finding::severity).reversed();
         for (Finding finding : findings.stream().sorted(worstFirst).toList()) {
             table.row(
-                    TableCells.label(finding.check()),
+                    TableCellFormatter.label(finding.check()),
                     switch (finding.severity()) {
                         case OK -> AnsiColor.GREEN.of(finding.severity().label());
                         case WARNING -> AnsiColor.YELLOW.of(finding.severity().label());

@@ -4,7 +4,7 @@ import static io.wgfabric.cli.doctor.Finding.failed;
 import static io.wgfabric.cli.doctor.Finding.ok;
 import static io.wgfabric.cli.doctor.Finding.warning;
 
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
@@ -68,7 +68,7 @@ final class HostChecks {
                         "run this command and the node as root");
     }
 
-    static List<Finding> checkPrograms(WireGuardBackends.HostCapabilities capabilities) {
+    static List<Finding> checkPrograms(WireGuardBackendFactory.HostCapabilities capabilities) {
         List<Finding> findings = new ArrayList<>();
         findings.add(
                 capabilities.hasIp()
@@ -88,7 +88,7 @@ final class HostChecks {
         return findings;
     }
 
-    private static List<Finding> checkWireGuard(WireGuardBackends.HostCapabilities capabilities) {
+    private static List<Finding> checkWireGuard(WireGuardBackendFactory.HostCapabilities capabilities) {
         if (capabilities.hasKernelSupport()) {
             return List.of(ok("wireguard", "kernel WireGuard is available"));
         }
@@ -104,7 +104,7 @@ final class HostChecks {
         return List.of(program, device);
     }
 
-    private static Finding checkUserspace(WireGuardBackends.HostCapabilities capabilities) {
+    private static Finding checkUserspace(WireGuardBackendFactory.HostCapabilities capabilities) {
         boolean versionKnown = capabilities.version().matches("v0\\.0\\.\\d{8}");
         boolean old = capabilities.version().compareTo(FIRST_OFFLOAD_VERSION) < 0;
         boolean needsOld = capabilities.hasIpv6() || capabilities.hasSecondaryAddress();
@@ -123,7 +123,7 @@ final class HostChecks {
                     "wireguard",
                     "wireguard-go " + capabilities.version() + defect,
                     "modprobe wireguard, or install Debian 12's stock wireguard-go as "
-                            + WireGuardBackends.WIREGUARD_GO_2022);
+                            + WireGuardBackendFactory.WIREGUARD_GO_2022);
         }
         return ok("wireguard", "using " + capabilities.implementation() + " because kernel WireGuard is unavailable");
     }

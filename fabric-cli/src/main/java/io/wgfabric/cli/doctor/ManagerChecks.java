@@ -148,7 +148,8 @@ final class ManagerChecks {
         List<Finding> findings = new ArrayList<>();
         Duration clusterLead = Duration.ZERO;
         for (ManagerReport report : reports) {
-            ClusterTimeInfo time = report.status() == null ? null : report.status().time();
+            ClusterTimeInfo time =
+                    report.status() == null ? null : report.status().time();
             if (time == null) {
                 continue;
             }

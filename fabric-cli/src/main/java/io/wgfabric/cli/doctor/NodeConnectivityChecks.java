@@ -62,7 +62,11 @@ final class NodeConnectivityChecks {
         return switch (status) {
             case "online" ->
                 message.contains(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
-                        ? failed("node", message, "both copies lose packets until this is fixed")
+                        ? failed(
+                                "node",
+                                message,
+                                "stop the cloned node; the original and the clone"
+                                        + " both lose packets while both are running")
                         : ok("node", member.name() + " is online");
             case "quarantined" -> failed("node", message, "fabric node release " + member.name());
             case "pending" -> failed("node", message, "fabric node approve " + member.name());

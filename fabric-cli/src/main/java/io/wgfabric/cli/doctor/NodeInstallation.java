@@ -1,8 +1,8 @@
 package io.wgfabric.cli.doctor;
 
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.manager.server.FabricServer;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
@@ -32,7 +32,7 @@ record NodeInstallation(
         }
         if (Files.exists(dataDir.resolve("settings.json"))) {
             NodeStore node = new NodeStore(DataDirectory.nodeDirectory(dataDir));
-            return new NodeInstallation(dataDir, node, FabricServer.settings(dataDir));
+            return new NodeInstallation(dataDir, node, ManagerServer.settings(dataDir));
         }
         NodeStore store = new NodeStore(dataDir);
         return new NodeInstallation(dataDir, store.hasJoined() ? store : null, null);

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The terminal of the user who ran a command. It is this process's own terminal, except on a {@code CommandServer}
+ * The terminal of the user who ran a command. It is this process's own terminal, except on a {@code CliDelegationServer}
  * thread. The launcher script detects it, because Java cannot test input and output separately.
  */
 public class Terminal {

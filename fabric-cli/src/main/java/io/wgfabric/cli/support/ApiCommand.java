@@ -7,7 +7,7 @@ import picocli.CommandLine.Mixin;
 /** Base class of the commands that call the manager API and print the response. */
 public abstract class ApiCommand implements Callable<Integer> {
     @Mixin
-    public final ClientOptions client = new ClientOptions();
+    public final ApiClientOptions client = new ApiClientOptions();
 
     @Mixin
     public final OutputPrinter printer = new OutputPrinter();

@@ -33,7 +33,7 @@ public final class FastArgParser {
     /** Rejects a value that picocli would treat as an option or an argument file. */
     private static String requireLiteral(String value) {
         if (value.isEmpty() || value.startsWith("-") || value.startsWith("@")) {
-            throw new IllegalArgumentException("option value is missing or not a literal");
+            throw new IllegalArgumentException("option value is missing or starts with '-' or '@'");
         }
         return value;
     }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.cli.doctor.Finding.Severity;
-import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -38,7 +38,7 @@ class DoctorTest {
     @Test
     void passesHealthyManagerAndDetectsFaults() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer server = cluster.init("m1");
+            ManagerServer server = cluster.init("m1");
             int port = server.settings().port();
 
             List<Finding> healthy = diagnose("m1");

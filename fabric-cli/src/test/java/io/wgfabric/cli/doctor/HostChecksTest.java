@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.cli.doctor.Finding.Severity;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,7 +72,7 @@ class HostChecksTest {
 
     @Test
     void suggestsPackagesForMissingPrograms() {
-        List<Finding> findings = HostChecks.checkPrograms(new WireGuardBackends.HostCapabilities(
+        List<Finding> findings = HostChecks.checkPrograms(new WireGuardBackendFactory.HostCapabilities(
                 false, false, false, "wireguard-go", false, "", false, false, false));
 
         assertTrue(assertFailed(findByCheck(findings, "ip")).endsWith("install the package iproute2"));
@@ -84,7 +84,7 @@ class HostChecksTest {
 
     @Test
     void kernelWireGuardRequiresWgButNotTun() {
-        List<Finding> kernel = HostChecks.checkPrograms(new WireGuardBackends.HostCapabilities(
+        List<Finding> kernel = HostChecks.checkPrograms(new WireGuardBackendFactory.HostCapabilities(
                 true, false, true, "wireguard-go", false, "", false, false, false));
 
         assertTrue(assertFailed(findByCheck(kernel, "wg")).endsWith("install the package wireguard-tools"));
@@ -95,7 +95,7 @@ class HostChecksTest {
     @Test
     void suggestsUpgradingWireGuardGoWithoutOffloads() {
         Function<String, Finding> checkVersion = version -> findByCheck(
-                HostChecks.checkPrograms(new WireGuardBackends.HostCapabilities(
+                HostChecks.checkPrograms(new WireGuardBackendFactory.HostCapabilities(
                         true, true, false, "wireguard-go", true, version, true, false, false)),
                 "wireguard");
 
@@ -111,7 +111,7 @@ class HostChecksTest {
     @Test
     void prefersOldWireGuardGoOnIpv6Host() {
         Function<String, Finding> checkVersion = version -> findByCheck(
-                HostChecks.checkPrograms(new WireGuardBackends.HostCapabilities(
+                HostChecks.checkPrograms(new WireGuardBackendFactory.HostCapabilities(
                         true, true, false, "wireguard-go", true, version, true, true, false)),
                 "wireguard");
 
@@ -122,7 +122,7 @@ class HostChecksTest {
     @Test
     void prefersOldWireGuardGoWithSecondaryAddress() {
         Function<String, Finding> checkVersion = version -> findByCheck(
-                HostChecks.checkPrograms(new WireGuardBackends.HostCapabilities(
+                HostChecks.checkPrograms(new WireGuardBackendFactory.HostCapabilities(
                         true, true, false, "wireguard-go", true, version, true, false, true)),
                 "wireguard");
 

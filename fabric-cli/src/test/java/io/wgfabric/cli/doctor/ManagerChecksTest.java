@@ -3,7 +3,7 @@ package io.wgfabric.cli.doctor;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.cli.PartialResponses;
+import io.wgfabric.cli.ApiResponseFixtures;
 import io.wgfabric.cli.doctor.Finding.Severity;
 import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
 import io.wgfabric.manager.client.FabricClientException;
@@ -17,7 +17,7 @@ class ManagerChecksTest {
         String status = """
                 {"manager":{"name":"%1$s"},"leader":{"name":"m1"},"epoch":1,"revision":%2$d,"digest":"%3$s"}\
                 """.formatted(name, revision, digest);
-        return new ManagerReport(name + ":7443", Duration.ZERO, PartialResponses.status(status), null);
+        return new ManagerReport(name + ":7443", Duration.ZERO, ApiResponseFixtures.status(status), null);
     }
 
     private static ManagerReport reportWithSkew(Duration offset) {
@@ -31,7 +31,7 @@ class ManagerChecksTest {
 
     private static Finding checkNodeStatus(String status) {
         return ManagerChecks.checkNodeStatus(
-                PartialResponses.node(1, "web-1", "\"cause\":\"odd traffic\",\"status\":\"" + status + "\""),
+                ApiResponseFixtures.node(1, "web-1", "\"cause\":\"odd traffic\",\"status\":\"" + status + "\""),
                 "fabric peer run --data /d");
     }
 
@@ -90,7 +90,7 @@ class ManagerChecksTest {
 
     private static ManagerReport reportWithVersion(String name, String version) {
         String status = "{\"manager\":{\"name\":\"" + name + "\"},\"version\":\"" + version + "\"}";
-        return new ManagerReport(name + ":7443", Duration.ZERO, PartialResponses.status(status), null);
+        return new ManagerReport(name + ":7443", Duration.ZERO, ApiResponseFixtures.status(status), null);
     }
 
     @Test
@@ -144,7 +144,8 @@ class ManagerChecksTest {
         ManagerReport leaderless = new ManagerReport(
                 "m1:7443",
                 Duration.ZERO,
-                PartialResponses.status("{\"manager\":{\"name\":\"m1\"},\"epoch\":1,\"revision\":7,\"digest\":\"aa\"}"),
+                ApiResponseFixtures.status(
+                        "{\"manager\":{\"name\":\"m1\"},\"epoch\":1,\"revision\":7,\"digest\":\"aa\"}"),
                 null);
 
         Finding finding = ManagerChecks.checkState(List.of(leaderless)).get(0);

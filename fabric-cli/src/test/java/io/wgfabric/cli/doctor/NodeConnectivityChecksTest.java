@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.cli.PartialResponses;
+import io.wgfabric.cli.ApiResponseFixtures;
 import io.wgfabric.core.wire.ApiResponses.PairInfo;
 import io.wgfabric.core.wire.NodeInfo;
 import java.util.List;
@@ -16,7 +16,7 @@ class NodeConnectivityChecksTest {
     private static final NodeId DB = new NodeId("n-0000000000002");
 
     private static NodeConnectivityChecks.PairMember member(String name, String status, PairInfo... pairs) {
-        NodeInfo node = PartialResponses.node(name.equals("web") ? 1 : 2, name, """
+        NodeInfo node = ApiResponseFixtures.node(name.equals("web") ? 1 : 2, name, """
                 "status":"%s","cause":"sending heartbeats",
                 "endpoints":{"addresses":[],"mainPort":51820,"sparePort":51821}""".formatted(status));
         return new NodeConnectivityChecks.PairMember(node, List.of(pairs));

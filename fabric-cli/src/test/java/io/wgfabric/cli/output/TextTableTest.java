@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.cli.CommandResult;
-import io.wgfabric.cli.PartialResponses;
+import io.wgfabric.cli.ApiResponseFixtures;
+import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.cli.admin.NodeCommand;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.manager.server.TestCluster;
@@ -55,7 +55,7 @@ class TextTableTest {
 
     @Test
     void wideNodeTableHasExtraColumns() {
-        List<NodeInfo> nodes = List.of(PartialResponses.node(1, "web-1", """
+        List<NodeInfo> nodes = List.of(ApiResponseFixtures.node(1, "web-1", """
                 "status":"online","addresses":["100.64.0.5"],"cause":"joined","version":"0.1.0","backend":"kernel",
                 "peers":3,"from":"192.0.2.7","applied":9,"tags":["site=berlin"]"""));
 
@@ -77,9 +77,9 @@ class TextTableTest {
     void sortsNodesByName() {
         String fields = "\"status\":\"online\",\"addresses\":[]";
         List<NodeInfo> nodes = List.of(
-                PartialResponses.node(1, "web-2", fields),
-                PartialResponses.node(2, "m1", fields),
-                PartialResponses.node(3, "web-1", fields));
+                ApiResponseFixtures.node(1, "web-2", fields),
+                ApiResponseFixtures.node(2, "m1", fields),
+                ApiResponseFixtures.node(3, "web-1", fields));
 
         List<String> ids = NodeCommand.table(nodes, false)
                 .lines()
@@ -100,7 +100,7 @@ class TextTableTest {
             assertTrue(run("audit -o wide").out().contains("MANAGER\n"));
             assertTrue(run("node list -o wide").out().contains("RECEIVED/SENT\n"));
             for (String command : List.of("ipam list", "key list", "operator list", "mesh show")) {
-                CommandResult wide = run(command + " -o wide");
+                CapturedCliResult wide = run(command + " -o wide");
                 assertEquals(0, wide.exitCode(), wide.err());
                 assertEquals(
                         run(command).out().lines().findFirst(),
@@ -109,7 +109,7 @@ class TextTableTest {
         }
     }
 
-    private CommandResult run(String line) {
-        return CommandResult.execute((line + " --data " + root.resolve("m1")).split(" ", -1));
+    private CapturedCliResult run(String line) {
+        return CapturedCliResult.execute((line + " --data " + root.resolve("m1")).split(" ", -1));
     }
 }

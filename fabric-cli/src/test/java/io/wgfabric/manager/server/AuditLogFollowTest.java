@@ -99,12 +99,12 @@ class AuditLogFollowTest {
         return new RunningCommand(arguments);
     }
 
-    private static String api(FabricServer server) {
+    private static String api(ManagerServer server) {
         return Objects.requireNonNull(server.self().services()).api();
     }
 
     /** Writes an operator file that lists the given managers in the order in which they are tried. */
-    private String writeOperatorFile(String name, String credential, List<FabricServer> servers) throws IOException {
+    private String writeOperatorFile(String name, String credential, List<ManagerServer> servers) throws IOException {
         OperatorFile adminFile = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")));
         List<String> managers = servers.stream().map(AuditLogFollowTest::api).toList();
         Path file = root.resolve(name);
@@ -116,17 +116,17 @@ class AuditLogFollowTest {
         return file.toString();
     }
 
-    private static long lastEntryNumber(FabricServer server) {
+    private static long lastEntryNumber(ManagerServer server) {
         List<AuditEntry> audit = server.fabric().view().audit();
         return audit.get(audit.size() - 1).number();
     }
 
     @Test
     void followPrintsEachEntryOnceAcrossFailover() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         String token = TestCluster.issueToken(first, Role.MGMT, 2);
-        FabricServer second = cluster.join("m2", token);
-        FabricServer third = cluster.join("m3", token);
+        ManagerServer second = cluster.join("m2", token);
+        ManagerServer third = cluster.join("m3", token);
         await().atMost(TIMEOUT)
                 .until(() -> third.fabric().log().status().voters().size() == 3);
         String adminCredential = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
@@ -161,8 +161,8 @@ class AuditLogFollowTest {
 
     @Test
     void followExitsOnAllManagersWhenOperatorIsRevoked() throws Exception {
-        FabricServer first = cluster.init("m1");
-        FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+        ManagerServer first = cluster.init("m1");
+        ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
         OperatorCredential credential = OperatorCredential.generate();
         submit(
                 first,
@@ -170,7 +170,7 @@ class AuditLogFollowTest {
                         new Operator(credential.id(), "second", Operator.AccessLevel.VIEWER, credential.hash())));
         List<RunningCommand> followers = new ArrayList<>();
         try {
-            for (FabricServer server : List.of(first, second)) {
+            for (ManagerServer server : List.of(first, second)) {
                 await().atMost(TIMEOUT)
                         .until(() ->
                                 server.fabric().view().operator(credential.id()).isPresent());
@@ -198,7 +198,7 @@ class AuditLogFollowTest {
 
     @Test
     void interruptedExportResumesFromCursor() throws Exception {
-        FabricServer server = cluster.init("m1");
+        ManagerServer server = cluster.init("m1");
         String context = DataDirectory.operatorFile(cluster.dataDirectory("m1")).toString();
         Path cursorFile = root.resolve("cursor");
         String[] export = {
@@ -231,7 +231,7 @@ class AuditLogFollowTest {
 
     @Test
     void verifiesTruncatedLogAndReportsFirstEntry() throws Exception {
-        FabricServer server = cluster.init("m1");
+        ManagerServer server = cluster.init("m1");
         int overflow = 50;
         List<CompletableFuture<Outcome>> outcomes = new ArrayList<>();
         for (int i = 0; i < Limits.MAX_AUDIT_ENTRIES + overflow; i++) {
@@ -259,13 +259,13 @@ class AuditLogFollowTest {
         assertTrue(out.contains("Entries before " + first + " are not included"), out);
     }
 
-    private static void submit(FabricServer server, Command command) {
+    private static void submit(ManagerServer server, Command command) {
         await().atMost(TIMEOUT)
                 .ignoreExceptions()
                 .until(() -> submitAsync(server, command).join() instanceof Outcome.Accepted);
     }
 
-    private static CompletableFuture<Outcome> submitAsync(FabricServer server, Command command) {
+    private static CompletableFuture<Outcome> submitAsync(ManagerServer server, Command command) {
         return server.fabric()
                 .submit(Actor.system("test"), new RequestId(UUID.randomUUID().toString()), command)
                 .toCompletableFuture();

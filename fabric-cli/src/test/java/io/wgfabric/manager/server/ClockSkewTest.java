@@ -18,7 +18,7 @@ import io.wgfabric.cli.FabricCommand;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.codec.JsonRecordCodec;
 import io.wgfabric.core.crypto.SecretCipher;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.state.FeatureLevels;
@@ -89,7 +89,7 @@ class ClockSkewTest {
                 .withCertificateLifetime(Duration.ofDays(3));
     }
 
-    private static Outcome submit(FabricServer server, String requestId, Command command) {
+    private static Outcome submit(ManagerServer server, String requestId, Command command) {
         return server.fabric()
                 .submit(Actor.system("test"), new RequestId(requestId), command)
                 .toCompletableFuture()
@@ -127,10 +127,10 @@ class ClockSkewTest {
     void skewOnOneManagerDoesNotAffectCluster() throws Exception {
         OffsetClock clock = new OffsetClock();
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1", environment(InstantSource.system()));
-            FabricServer second = cluster.join(
+            ManagerServer first = cluster.init("m1", environment(InstantSource.system()));
+            ManagerServer second = cluster.join(
                     "m2", TestCluster.issueToken(first, Role.MGMT, 0), environment(InstantSource.system()));
-            FabricServer third = cluster.join("m3", TestCluster.issueToken(first, Role.MGMT, 0), environment(clock));
+            ManagerServer third = cluster.join("m3", TestCluster.issueToken(first, Role.MGMT, 0), environment(clock));
             await().atMost(TIMEOUT)
                     .until(() -> first.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
             NodeId peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(first, Role.PEER, 0))
@@ -151,7 +151,7 @@ class ClockSkewTest {
                         outcome,
                         submit(second, "jumped" + skew, command),
                         "a retry should return the original outcome");
-                for (FabricServer server : List.of(first, second, third)) {
+                for (ManagerServer server : List.of(first, second, third)) {
                     assertUnaffected(
                             server.fabric().freshView().toCompletableFuture().join(), peer, quarantineEnd);
                 }
@@ -173,7 +173,7 @@ class ClockSkewTest {
             assertUnaffected(first.fabric().view(), peer, quarantineEnd);
 
             clock.offset = FIFTY_YEARS;
-            CompletableFuture<FabricServer> restart = CompletableFuture.supplyAsync(() -> {
+            CompletableFuture<ManagerServer> restart = CompletableFuture.supplyAsync(() -> {
                 try {
                     return cluster.run("m3", environment(clock));
                 } catch (IOException e) {
@@ -202,7 +202,7 @@ class ClockSkewTest {
     @Test
     void doesNotRenewValidCertificateWithoutClockMajority() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer manager = cluster.init("m1", environment(InstantSource.system()));
+            ManagerServer manager = cluster.init("m1", environment(InstantSource.system()));
             IdentityStore store = new IdentityStore(DataDirectory.nodeDirectory(root.resolve("m1")));
             byte[] sealingKey = SealingKeyFile.open(root.resolve("m1").resolve("sealing.key"), PassphraseProvider.NONE)
                     .sealingKey();
@@ -214,7 +214,7 @@ class ClockSkewTest {
             ClusterClock clock = new ClusterClock(
                     localClock,
                     InstantSource.system(),
-                    () -> new LogStatus("m1", LogStatus.Role.FOLLOWER, "m2", 1, 1, 1, voters, voters),
+                    () -> new RaftMemberStatus("m1", RaftMemberStatus.Role.FOLLOWER, "m2", 1, 1, 1, voters, voters),
                     datagram -> {});
             ManagerCertificateRenewer renewer =
                     new ManagerCertificateRenewer(store, ManagerCredentials.of(store), clock);
@@ -246,7 +246,7 @@ class ClockSkewTest {
     void timeSetCommandCorrectsClusterTime() throws Exception {
         OffsetClock clock = new OffsetClock();
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer manager = cluster.init("m1", environment(clock));
+            ManagerServer manager = cluster.init("m1", environment(clock));
             String dataDirectory = root.resolve("m1").toString();
             TestCluster.issueToken(manager, Role.PEER, 1);
             clock.offset = Duration.ofDays(2);

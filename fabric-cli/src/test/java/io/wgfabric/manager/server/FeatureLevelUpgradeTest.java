@@ -64,12 +64,12 @@ class FeatureLevelUpgradeTest {
         cluster.close();
     }
 
-    private static int level(FabricServer server) {
+    private static int level(ManagerServer server) {
         return server.fabric().view().cluster().map(Cluster::level).orElseThrow();
     }
 
     /** Waits until an upgraded manager has reconnected and announced the features that it now supports. */
-    private static void awaitUpgraded(FabricServer server) {
+    private static void awaitUpgraded(ManagerServer server) {
         await().until(() -> server.fabric().log().status().connected().size() == 3);
         // Wait longer than the command timeout, after which the manager resubmits its feature level.
         await().atMost(ReplicatedFabric.TIMEOUT.multipliedBy(3))
@@ -84,9 +84,9 @@ class FeatureLevelUpgradeTest {
 
     @Test
     void levelRisesOnlyAfterAllManagersUpgrade() throws Exception {
-        FabricServer first = cluster.init("m1", oldVersion);
+        ManagerServer first = cluster.init("m1", oldVersion);
         String token = TestCluster.issueToken(first, Role.MGMT, 4);
-        List<FabricServer> servers = new ArrayList<>(
+        List<ManagerServer> servers = new ArrayList<>(
                 List.of(first, cluster.join("m2", token, oldVersion), cluster.join("m3", token, oldVersion)));
         assertEquals(FeatureLevels.INITIAL, level(first));
 
@@ -96,16 +96,16 @@ class FeatureLevelUpgradeTest {
             assertEquals("level-too-low", tooEarly.slug());
             assertTrue(String.valueOf(tooEarly.getMessage()).contains("m3"), tooEarly.getMessage());
             servers.get(i).close();
-            FabricServer upgraded = cluster.run("m" + (i + 1));
+            ManagerServer upgraded = cluster.run("m" + (i + 1));
             servers.set(i, upgraded);
             awaitUpgraded(upgraded);
         }
 
-        for (FabricServer server : servers) {
+        for (ManagerServer server : servers) {
             await().until(() -> level(server) == FeatureLevels.LATEST);
         }
         rotateSealingKey();
-        FabricServer manager = servers.get(0);
+        ManagerServer manager = servers.get(0);
         assertTrue(manager.fabric().view().audit().stream()
                 .anyMatch(entry -> entry.action().equals("raise-level")
                         && entry.outcome().equals("accepted")
@@ -134,14 +134,14 @@ class FeatureLevelUpgradeTest {
     private void runOldVersion(String name) throws IOException {
         try {
             cluster.run(name, oldVersion);
-        } catch (io.wgfabric.core.log.LogException e) {
+        } catch (io.wgfabric.core.log.ReplicatedLogException e) {
             throw new IOException(e.getMessage(), e);
         }
     }
 
     @Test
     void unknownCommandInLogFailsStartup() throws Exception {
-        FabricServer server = cluster.init("m1");
+        ManagerServer server = cluster.init("m1");
         Node self = server.self();
         ManagerEndpoints services = Objects.requireNonNull(self.services());
         assertEquals(FeatureLevels.LATEST, services.maxFeatureLevel());

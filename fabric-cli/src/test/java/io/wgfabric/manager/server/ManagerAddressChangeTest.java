@@ -73,14 +73,14 @@ final class ManagerAddressChangeTest {
     }
 
     /** Starts all three managers concurrently and waits until they are serving. */
-    private List<FabricServer> runAll(int subnet, List<HostPort> managers) {
-        List<CompletableFuture<FabricServer>> starting = new ArrayList<>();
+    private List<ManagerServer> runAll(int subnet, List<HostPort> managers) {
+        List<CompletableFuture<ManagerServer>> starting = new ArrayList<>();
         for (int i = 1; i <= 3; i++) {
             int manager = i;
             starting.add(CompletableFuture.supplyAsync(
                     () -> {
                         try {
-                            return FabricServer.run(
+                            return ManagerServer.run(
                                     dataDirectory(manager), settings(manager, subnet), managers, environment);
                         } catch (IOException e) {
                             throw new UncheckedIOException(e);
@@ -91,7 +91,7 @@ final class ManagerAddressChangeTest {
         return starting.stream().map(CompletableFuture::join).toList();
     }
 
-    private static List<String> publishedApis(FabricServer server) {
+    private static List<String> publishedApis(ManagerServer server) {
         return server.fabric().view().managers().stream()
                 .map(Node::services)
                 .filter(Objects::nonNull)
@@ -109,47 +109,47 @@ final class ManagerAddressChangeTest {
 
     @Test
     void managersReconnectAfterAllAddressesChange() throws Exception {
-        List<FabricServer> before = new ArrayList<>();
-        before.add(FabricServer.init(dataDirectory(1), settings(1, 1), TestCluster.pools(), environment));
+        List<ManagerServer> before = new ArrayList<>();
+        before.add(ManagerServer.init(dataDirectory(1), settings(1, 1), TestCluster.pools(), environment));
         String token = TestCluster.issueToken(before.get(0), Role.MGMT, 2);
-        before.add(FabricServer.join(dataDirectory(2), settings(2, 1), token, environment));
-        before.add(FabricServer.join(dataDirectory(3), settings(3, 1), token, environment));
-        before.forEach(FabricServer::close);
+        before.add(ManagerServer.join(dataDirectory(2), settings(2, 1), token, environment));
+        before.add(ManagerServer.join(dataDirectory(3), settings(3, 1), token, environment));
+        before.forEach(ManagerServer::close);
         List<HostPort> moved = apiAddresses(2);
 
-        List<FabricServer> after = runAll(2, moved);
+        List<ManagerServer> after = runAll(2, moved);
 
         List<String> expected = moved.stream().map(HostPort::toString).toList();
-        for (FabricServer server : after) {
+        for (ManagerServer server : after) {
             await().atMost(TIMEOUT).until(() -> publishedApis(server).equals(expected));
         }
         for (int i = 1; i <= 3; i++) {
             Path addressFile = dataDirectory(i).resolve("managers.json");
             await().atMost(TIMEOUT).until(() -> !Files.readString(addressFile).contains("127." + site + ".1."));
         }
-        after.forEach(FabricServer::close);
+        after.forEach(ManagerServer::close);
 
-        List<FabricServer> restarted = runAll(2, List.of());
+        List<ManagerServer> restarted = runAll(2, List.of());
 
         assertEquals(
                 expected,
                 publishedApis(restarted.get(0)),
                 "the new addresses should persist across a restart without hints");
-        restarted.forEach(FabricServer::close);
+        restarted.forEach(ManagerServer::close);
     }
 
     @Test
     void waitingManagerReportsMissingManagers() throws Exception {
-        FabricServer first = FabricServer.init(dataDirectory(1), settings(1, 1), TestCluster.pools(), environment);
-        FabricServer second = FabricServer.join(
+        ManagerServer first = ManagerServer.init(dataDirectory(1), settings(1, 1), TestCluster.pools(), environment);
+        ManagerServer second = ManagerServer.join(
                 dataDirectory(2), settings(2, 1), TestCluster.issueToken(first, Role.MGMT, 1), environment);
         second.close();
         first.close();
 
-        CompletableFuture<FabricServer> starting = CompletableFuture.supplyAsync(
+        CompletableFuture<ManagerServer> starting = CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return FabricServer.run(dataDirectory(1), settings(1, 1), environment);
+                        return ManagerServer.run(dataDirectory(1), settings(1, 1), environment);
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
@@ -160,21 +160,21 @@ final class ManagerAddressChangeTest {
                 + "; start them, or pass their new addresses with 'fabric server run --manager HOST'";
         await().atMost(TIMEOUT).until(() -> progressMessages.contains(line));
 
-        FabricServer restarted = FabricServer.run(dataDirectory(2), settings(2, 1), environment);
+        ManagerServer restarted = ManagerServer.run(dataDirectory(2), settings(2, 1), environment);
         starting.join().close();
         restarted.close();
     }
 
     @Test
     void joinWaitsForManagerAtHintedAddress() throws Exception {
-        FabricServer first = FabricServer.init(dataDirectory(1), settings(1, 1), TestCluster.pools(), environment);
+        ManagerServer first = ManagerServer.init(dataDirectory(1), settings(1, 1), TestCluster.pools(), environment);
         String token = TestCluster.issueToken(first, Role.MGMT, 1);
         first.close();
 
-        CompletableFuture<FabricServer> joining = CompletableFuture.supplyAsync(
+        CompletableFuture<ManagerServer> joining = CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return FabricServer.join(
+                        return ManagerServer.join(
                                 dataDirectory(2),
                                 settings(2, 2),
                                 token,
@@ -190,9 +190,9 @@ final class ManagerAddressChangeTest {
                         .anyMatch(line -> line.startsWith(
                                 "Waiting for a manager at " + settings(1, 2).apiAddress() + ", "
                                         + settings(1, 1).apiAddress())));
-        FabricServer moved = FabricServer.run(dataDirectory(1), settings(1, 2), environment);
+        ManagerServer moved = ManagerServer.run(dataDirectory(1), settings(1, 2), environment);
 
-        try (FabricServer second = joining.join()) {
+        try (ManagerServer second = joining.join()) {
             assertEquals("m2", second.self().name().text());
         }
         moved.close();

@@ -39,7 +39,7 @@ class NodeLifecycleTest {
     @BeforeEach
     void start() throws IOException {
         cluster = new TestCluster(root);
-        FabricServer server = cluster.init("m1");
+        ManagerServer server = cluster.init("m1");
         await().atMost(Duration.ofSeconds(30))
                 .until(() ->
                         server.fabric().view().cluster().map(Cluster::level).orElse(0) == FeatureLevels.LATEST);

@@ -82,11 +82,11 @@ class SealingKeyTest {
                 .call("POST", "/v1/sealing-key/rotate", null, Void.class);
     }
 
-    private static FabricView view(FabricServer server) {
+    private static FabricView view(ManagerServer server) {
         return server.fabric().view();
     }
 
-    private static void awaitManagerKeys(FabricServer server, int managers) {
+    private static void awaitManagerKeys(ManagerServer server, int managers) {
         await().until(() -> view(server).nodes().stream()
                         .filter(node -> {
                             ManagerEndpoints services = node.services();
@@ -97,13 +97,13 @@ class SealingKeyTest {
     }
 
     /** Returns whether the key in a manager's key file decrypts all current cluster secrets. */
-    private boolean hasCurrentKey(String name, FabricServer server) throws IOException {
+    private boolean hasCurrentKey(String name, ManagerServer server) throws IOException {
         return SealingKeyRotation.unsealsAll(view(server), readKey(name));
     }
 
     @Test
     void retriedRotationIsIdempotent() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         awaitManagerKeys(first, 1);
         ControlClient client = ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"));
         String path = "/v1/sealing-key/rotate";
@@ -122,11 +122,11 @@ class SealingKeyTest {
 
     @Test
     void rotationReachesAllManagersExceptRemovedOnes() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         String token = TestCluster.issueToken(first, Role.MGMT, 4);
         cluster.join("m2", token);
-        FabricServer offline = cluster.join("m3", token);
-        FabricServer removed = cluster.join("m4", token);
+        ManagerServer offline = cluster.join("m3", token);
+        ManagerServer removed = cluster.join("m4", token);
         awaitManagerKeys(first, 4);
         ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
                 .call("DELETE", "/v1/nodes/m4", null, Void.class);
@@ -148,9 +148,9 @@ class SealingKeyTest {
         assertFalse(view(first).sealingKeyState().wrapped().values().stream()
                 .anyMatch(wrapped -> canUnwrap(oldKeyFile, wrapped)));
 
-        FabricServer restarted = cluster.run("m3");
+        ManagerServer restarted = cluster.run("m3");
         await().until(() -> hasCurrentKey("m3", restarted));
-        FabricServer lateJoiner = cluster.join("m5", TestCluster.issueToken(first, Role.MGMT, 1));
+        ManagerServer lateJoiner = cluster.join("m5", TestCluster.issueToken(first, Role.MGMT, 1));
         assertTrue(hasCurrentKey("m5", lateJoiner));
         awaitManagerKeys(first, 4);
         rotate();
@@ -170,7 +170,7 @@ class SealingKeyTest {
 
     @Test
     void recoversNewKeyAfterCrashAtAnyStep() throws Exception {
-        FabricServer server = cluster.init("m1");
+        ManagerServer server = cluster.init("m1");
         byte[] before = Files.readAllBytes(keyFile("m1"));
         rotate();
         await().until(() -> hasCurrentKey("m1", server));
@@ -192,14 +192,14 @@ class SealingKeyTest {
             if (tempContent != null) {
                 Files.write(tempFile, tempContent);
             }
-            try (FabricServer restarted = cluster.run("m1")) {
+            try (ManagerServer restarted = cluster.run("m1")) {
                 assertTrue(hasCurrentKey("m1", restarted));
                 assertFalse(TestCluster.issueToken(restarted, Role.PEER, 1).isEmpty());
             }
             assertFalse(Files.exists(tempFile));
         }
         Files.write(keyFile("m1"), after);
-        try (FabricServer restarted = cluster.run("m1")) {
+        try (ManagerServer restarted = cluster.run("m1")) {
             assertTrue(hasCurrentKey("m1", restarted));
         }
     }
@@ -208,7 +208,7 @@ class SealingKeyTest {
     void supportsKeyFileOutsideDataDirectory() throws Exception {
         Path customPath = Files.createDirectory(root.resolve("usb")).resolve("the.key");
         ServerSettings settings = TestCluster.settings("m1").withSealingKey(customPath);
-        FabricServer.init(cluster.dataDirectory("m1"), settings, TestCluster.pools(), TestCluster.environment())
+        ManagerServer.init(cluster.dataDirectory("m1"), settings, TestCluster.pools(), TestCluster.environment())
                 .close();
         assertFalse(Files.exists(keyFile("m1")));
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(customPath)));
@@ -217,7 +217,7 @@ class SealingKeyTest {
         Path moved = Files.move(customPath, root.resolve("moved.key"));
         IOException missing = assertThrows(IOException.class, () -> cluster.run("m1"));
         assertTrue(String.valueOf(missing.getMessage()).contains("--sealing-key"), missing.getMessage());
-        FabricServer.run(cluster.dataDirectory("m1"), settings.withSealingKey(moved), TestCluster.environment())
+        ManagerServer.run(cluster.dataDirectory("m1"), settings.withSealingKey(moved), TestCluster.environment())
                 .close();
         cluster.run("m1");
     }
@@ -229,7 +229,7 @@ class SealingKeyTest {
 
         IOException error = assertThrows(
                 IOException.class,
-                () -> FabricServer.init(
+                () -> ManagerServer.init(
                         cluster.dataDirectory("m1"), settings, TestCluster.pools(), TestCluster.environment()));
 
         assertTrue(String.valueOf(error.getMessage()).contains("already exists"), error.getMessage());
@@ -253,13 +253,13 @@ class SealingKeyTest {
 
     @Test
     void rejectedJoinLeavesNoKeyFile() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         String token = TestCluster.issueToken(first, Role.MGMT, 1);
         Path customPath = root.resolve("m2.key");
 
         assertThrows(
                 ControlException.class,
-                () -> FabricServer.join(
+                () -> ManagerServer.join(
                         cluster.dataDirectory("m2"),
                         TestCluster.settings("m2").withSealingKey(customPath),
                         token.substring(0, token.length() - 6) + "AAAAAA",
@@ -271,8 +271,8 @@ class SealingKeyTest {
 
     @Test
     void encryptedKeyFileStaysEncryptedAfterRotation() throws Exception {
-        FabricServer first = cluster.init("m1", withPassphrase("correct horse"));
-        FabricServer second =
+        ManagerServer first = cluster.init("m1", withPassphrase("correct horse"));
+        ManagerServer second =
                 cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), withPassphrase("battery staple"));
         awaitManagerKeys(first, 2);
         rotate();
@@ -317,7 +317,7 @@ class SealingKeyTest {
 
     @Test
     void setsChangesAndRemovesPassphraseOffline() throws Exception {
-        FabricServer server = cluster.init("m1");
+        ManagerServer server = cluster.init("m1");
         String data = cluster.dataDirectory("m1").toString();
         String firstFile =
                 Files.writeString(root.resolve("one"), "first passphrase\n").toString();
@@ -374,7 +374,7 @@ class SealingKeyTest {
 
     @Test
     void rotateCommandRequiresAdmin() throws Exception {
-        FabricServer server = cluster.init("m1");
+        ManagerServer server = cluster.init("m1");
         String data = cluster.dataDirectory("m1").toString();
 
         CliResult result = runCli("server", "rotate-sealing-key", "--data", data);

@@ -122,10 +122,10 @@ class SecretLeakTest {
     void noOutputContainsSecrets() throws Exception {
         String passphrase = randomHex(16);
         scanner.register("passphrase", passphrase);
-        FabricServer first = cluster.init(
+        ManagerServer first = cluster.init(
                 "m1", TestCluster.environment().withPassphrase(needed -> passphrase.getBytes(StandardCharsets.UTF_8)));
         String managerToken = TestCluster.issueToken(first, Role.MGMT, 1);
-        FabricServer second = TestPeer.withRetry(() -> cluster.join("m2", managerToken));
+        ManagerServer second = TestPeer.withRetry(() -> cluster.join("m2", managerToken));
         String peerToken = TestCluster.issueToken(first, Role.PEER, 1);
         TestPeer.withRetry(() -> TestPeer.join(cluster.dataDirectory(marker), peerToken));
         byte[] sealingKey = SealingKeyFile.open(
@@ -142,7 +142,7 @@ class SecretLeakTest {
         Map<String, byte[]> outputs = new LinkedHashMap<>();
         collectSessionResponses(first, outputs);
         collectApiResponses(first, sealingKey, outputs);
-        for (FabricServer server : List.of(first, second)) {
+        for (ManagerServer server : List.of(first, second)) {
             Path raft = cluster.dataDirectory(server.settings().name()).resolve("raft");
             outputs.put("raft log, " + server.settings().name(), readRaftFiles(raft, false));
             server.fabric().log().snapshot().toCompletableFuture().join();
@@ -200,7 +200,7 @@ class SecretLeakTest {
         assertEquals(Set.of(name), scanner.scan("x" + token + "y"));
     }
 
-    private void registerKeys(FabricServer server, byte[] sealingKey) throws IOException {
+    private void registerKeys(ManagerServer server, byte[] sealingKey) throws IOException {
         scanner.register("sealing key", sealingKey);
         scanner.registerCredential(
                 "operator",
@@ -220,7 +220,7 @@ class SecretLeakTest {
     }
 
     /** Enables pre-shared keys and fetches one with the peer's credentials. */
-    private void enablePresharedKeys(FabricServer server) throws Exception {
+    private void enablePresharedKeys(ManagerServer server) throws Exception {
         String admin = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
                 .credential();
         send(server, "PUT", "/v1/mesh/preshared-keys", admin, "{\"on\":true}");
@@ -256,7 +256,7 @@ class SecretLeakTest {
      * Signs in to the web UI, makes valid and invalid requests with the cookie, and signs out. Only the first response
      * may contain the cookie.
      */
-    private void collectSessionResponses(FabricServer server, Map<String, byte[]> outputs) throws Exception {
+    private void collectSessionResponses(ManagerServer server, Map<String, byte[]> outputs) throws Exception {
         String admin = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
                 .credential();
         byte[] signInResponse = send(server, "POST", "/v1/session", admin, null);
@@ -285,7 +285,7 @@ class SecretLeakTest {
     }
 
     /** Collects a manager's responses to an admin and to invalid credentials. */
-    private void collectApiResponses(FabricServer server, byte[] sealingKey, Map<String, byte[]> outputs)
+    private void collectApiResponses(ManagerServer server, byte[] sealingKey, Map<String, byte[]> outputs)
             throws Exception {
         String admin = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
                 .credential();
@@ -311,12 +311,13 @@ class SecretLeakTest {
     }
 
     /** Sends a request and returns the response headers and body. */
-    private static byte[] send(FabricServer server, String method, String path, String bearer, @Nullable String body)
+    private static byte[] send(ManagerServer server, String method, String path, String bearer, @Nullable String body)
             throws Exception {
         return send(server, method, path, new String[] {"Authorization", "Bearer " + bearer}, body);
     }
 
-    private static byte[] send(FabricServer server, String method, String path, String[] headers, @Nullable String body)
+    private static byte[] send(
+            ManagerServer server, String method, String path, String[] headers, @Nullable String body)
             throws Exception {
         HttpRequest request = HttpRequest.newBuilder(
                         URI.create("https://127.0.0.1:" + server.settings().port() + path))
@@ -339,7 +340,7 @@ class SecretLeakTest {
     }
 
     /** Returns the stack trace of the error that a node reports when its join is rejected. */
-    private static byte[] joinErrorTrace(FabricServer server, String token) {
+    private static byte[] joinErrorTrace(ManagerServer server, String token) {
         ControlClient client = new ControlClient(
                 TlsContexts.context(trust(server)),
                 List.of("127.0.0.1:" + server.settings().port()),
@@ -351,7 +352,7 @@ class SecretLeakTest {
         return stackTrace(error);
     }
 
-    private static ClusterTrustManager trust(FabricServer server) {
+    private static ClusterTrustManager trust(ManagerServer server) {
         Cluster cluster = server.fabric().view().cluster().orElseThrow();
         return new ClusterTrustManager(
                 Certificates.decode(cluster.caCertificate()),

@@ -28,7 +28,7 @@ public final class Jackson2Module extends com.fasterxml.jackson.databind.Module 
 
     @Override
     public String getModuleName() {
-        return JacksonBridge.MODULE_NAME;
+        return JacksonValueConverter.MODULE_NAME;
     }
 
     @Override
@@ -40,7 +40,7 @@ public final class Jackson2Module extends com.fasterxml.jackson.databind.Module 
     public void setupModule(SetupContext setup) {
         setup.addSerializers(new FabricSerializers());
         setup.addDeserializers(new FabricDeserializers());
-        setup.addKeyDeserializers((type, config, bean) -> !JacksonBridge.isFabricType(type.getRawClass())
+        setup.addKeyDeserializers((type, config, bean) -> !JacksonValueConverter.isFabricType(type.getRawClass())
                 ? null
                 : new KeyDeserializer() {
                     @Override
@@ -51,20 +51,21 @@ public final class Jackson2Module extends com.fasterxml.jackson.databind.Module 
     }
 
     private static Object read(@Nullable Object untyped, Class<?> type, JsonParser in) throws IOException {
-        return JacksonBridge.fromUntyped(untyped, type, message -> MismatchedInputException.from(in, type, message));
+        return JacksonValueConverter.fromUntyped(
+                untyped, type, message -> MismatchedInputException.from(in, type, message));
     }
 
     private static final class FabricSerializers extends Serializers.Base {
         @Override
         public @Nullable JsonSerializer<?> findSerializer(
                 SerializationConfig config, JavaType type, BeanDescription bean) {
-            return !JacksonBridge.isFabricType(type.getRawClass())
+            return !JacksonValueConverter.isFabricType(type.getRawClass())
                     ? null
                     : new JsonSerializer<Object>() {
                         @Override
                         public void serialize(Object value, JsonGenerator out, SerializerProvider provider)
                                 throws IOException {
-                            provider.defaultSerializeValue(JacksonBridge.toUntyped(value), out);
+                            provider.defaultSerializeValue(JacksonValueConverter.toUntyped(value), out);
                         }
                     };
         }
@@ -84,7 +85,7 @@ public final class Jackson2Module extends com.fasterxml.jackson.databind.Module 
         }
 
         private static @Nullable JsonDeserializer<?> deserializerFor(Class<?> type) {
-            return !JacksonBridge.isFabricType(type)
+            return !JacksonValueConverter.isFabricType(type)
                     ? null
                     : new JsonDeserializer<Object>() {
                         @Override

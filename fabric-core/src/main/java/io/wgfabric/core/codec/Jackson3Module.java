@@ -29,7 +29,7 @@ public final class Jackson3Module extends JacksonModule {
 
     @Override
     public String getModuleName() {
-        return JacksonBridge.MODULE_NAME;
+        return JacksonValueConverter.MODULE_NAME;
     }
 
     @Override
@@ -41,7 +41,7 @@ public final class Jackson3Module extends JacksonModule {
     public void setupModule(SetupContext setup) {
         setup.addSerializers(new FabricSerializers());
         setup.addDeserializers(new FabricDeserializers());
-        setup.addKeyDeserializers((type, config, bean) -> !JacksonBridge.isFabricType(type.getRawClass())
+        setup.addKeyDeserializers((type, config, bean) -> !JacksonValueConverter.isFabricType(type.getRawClass())
                 ? null
                 : new KeyDeserializer() {
                     @Override
@@ -52,19 +52,20 @@ public final class Jackson3Module extends JacksonModule {
     }
 
     private static Object read(@Nullable Object untyped, Class<?> type, JsonParser in) {
-        return JacksonBridge.fromUntyped(untyped, type, message -> MismatchedInputException.from(in, type, message));
+        return JacksonValueConverter.fromUntyped(
+                untyped, type, message -> MismatchedInputException.from(in, type, message));
     }
 
     private static final class FabricSerializers extends Serializers.Base {
         @Override
         public @Nullable ValueSerializer<?> findSerializer(
                 SerializationConfig config, JavaType type, BeanDescription.Supplier bean, JsonFormat.Value format) {
-            return !JacksonBridge.isFabricType(type.getRawClass())
+            return !JacksonValueConverter.isFabricType(type.getRawClass())
                     ? null
                     : new ValueSerializer<Object>() {
                         @Override
                         public void serialize(Object value, JsonGenerator out, SerializationContext context) {
-                            context.writeValue(out, JacksonBridge.toUntyped(value));
+                            context.writeValue(out, JacksonValueConverter.toUntyped(value));
                         }
                     };
         }
@@ -79,13 +80,13 @@ public final class Jackson3Module extends JacksonModule {
     private static final class FabricDeserializers extends Deserializers.Base {
         @Override
         public boolean hasDeserializerFor(DeserializationConfig config, Class<?> type) {
-            return JacksonBridge.isFabricType(type);
+            return JacksonValueConverter.isFabricType(type);
         }
 
         @Override
         public @Nullable ValueDeserializer<?> findBeanDeserializer(
                 JavaType type, DeserializationConfig config, BeanDescription.Supplier bean) {
-            return !JacksonBridge.isFabricType(type.getRawClass())
+            return !JacksonValueConverter.isFabricType(type.getRawClass())
                     ? null
                     : new ValueDeserializer<Object>() {
                         @Override

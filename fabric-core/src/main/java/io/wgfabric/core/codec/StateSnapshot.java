@@ -144,7 +144,8 @@ record StateSnapshot(
     private static CompletedRequest toCompletedRequest(IdempotencyTable table, IdempotencyTable.RequestKey key) {
         IdempotencyTable.StoredOutcome entry = table.outcomes().get(key);
         if (entry == null) {
-            throw new IllegalStateException("request table has no entry for " + key);
+            throw new IllegalStateException(
+                    "cannot write the state snapshot: the request table has no stored outcome for request " + key);
         }
         return new CompletedRequest(key, entry.fingerprint(), entry.outcome(), entry.time());
     }

@@ -138,7 +138,7 @@ public record JoinToken(
         }
         Bytes pinBytes = Bytes.parseHex(pin);
         if (pinBytes.length() != 32) {
-            throw new IllegalArgumentException("CA pin must be 32 bytes");
+            throw new IllegalArgumentException("the CA pin (fingerprint) in a join token must be 32 bytes");
         }
         return new JoinToken(
                 new ClusterId(claims.getIssuer()),
@@ -155,7 +155,7 @@ public record JoinToken(
         try {
             return Instant.ofEpochSecond(date.getValue());
         } catch (DateTimeException e) {
-            throw new IllegalArgumentException("timestamp is out of range", e);
+            throw new IllegalArgumentException("join token contains a timestamp that is out of range", e);
         }
     }
 

@@ -94,14 +94,16 @@ public final class ManagerEncryptionKey {
     public byte[] unwrap(String purpose, Bytes wrapped) {
         byte[] in = wrapped.toArray();
         if (in.length <= 1 + ManagerEndpoints.KEY_BYTES || in[0] != VERSION) {
-            throw new CryptoException("wrapped key is corrupt");
+            throw new CryptoException("cannot decrypt the wrapped key sent to this manager: the data"
+                    + " is corrupt (truncated, or of an unknown format version)");
         }
         byte[] point = Arrays.copyOfRange(in, 1, 1 + ManagerEndpoints.KEY_BYTES);
         byte[] ciphertext = Arrays.copyOfRange(in, 1 + ManagerEndpoints.KEY_BYTES, in.length);
         try {
             return suite().setupBaseR(point, keyPair, info(purpose)).open(new byte[0], ciphertext);
         } catch (InvalidCipherTextException | RuntimeException e) {
-            throw new CryptoException("wrapped key is for another manager or was modified", e);
+            throw new CryptoException(
+                    "cannot decrypt the wrapped key: it was encrypted for another manager or was modified", e);
         }
     }
 

@@ -88,7 +88,7 @@ public final class SecretCipher {
     public byte[] unseal(String name, Bytes sealed) {
         byte[] in = sealed.toArray();
         if (in.length < 1 + NONCE_BYTES + TAG_BITS / 8 || in[0] != VERSION) {
-            throw new CryptoException("sealed secret '" + name + "' is corrupt");
+            throw new CryptoException("encrypted cluster secret '" + name + "' is corrupt");
         }
         byte[] nonce = Arrays.copyOfRange(in, 1, 1 + NONCE_BYTES);
         return crypt(Cipher.DECRYPT_MODE, nonce, name, Arrays.copyOfRange(in, 1 + NONCE_BYTES, in.length));
@@ -101,7 +101,7 @@ public final class SecretCipher {
             cipher.updateAAD(name.getBytes(StandardCharsets.UTF_8));
             return cipher.doFinal(input);
         } catch (GeneralSecurityException e) {
-            throw new CryptoException("cannot unseal secret '" + name + "': wrong sealing key for this cluster", e);
+            throw new CryptoException("cannot decrypt secret '" + name + "': wrong sealing key for this cluster", e);
         }
     }
 

@@ -94,7 +94,8 @@ public final class TrustBundle {
             }
         }
         if (trusted.isEmpty()) {
-            throw new CryptoException("none of the proposed CAs is trusted by this node");
+            throw new CryptoException(
+                    "cannot update the trust bundle: none of the received CA certificates is trusted by this node");
         }
         return of(trusted);
     }

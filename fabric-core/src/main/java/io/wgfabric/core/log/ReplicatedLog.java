@@ -15,7 +15,7 @@ public interface ReplicatedLog extends AutoCloseable {
      * Restores the replica from the latest snapshot, replays later committed entries and starts participating in the
      * cluster. Returns once the local log has been read; there may be no leader yet.
      *
-     * @throws LogException if the stored log is corrupt or belongs to another member; the message explains the fix
+     * @throws ReplicatedLogException if the stored log is corrupt or belongs to another member; the message explains the fix
      */
     void start(Replica replica);
 
@@ -23,11 +23,11 @@ public interface ReplicatedLog extends AutoCloseable {
      * Appends a command through the leader and completes with the result of {@link Replica#apply} once the command is
      * durable on a quorum and applied locally.
      *
-     * <p>The stage always completes within the timeout. On failure, {@link LogException#outcome()} reports whether the
+     * <p>The stage always completes within the timeout. On failure, {@link ReplicatedLogException#outcome()} reports whether the
      * command may still be applied. Commands must be idempotent.
      *
      * <p>The call waits during an election. If the quorum has been unreachable for longer, it fails immediately
-     * ({@link LogException#isNoQuorum()}), as do {@link #barrier}, {@link #addVoter} and {@link #removeVoter}. A
+     * ({@link ReplicatedLogException#isNoQuorum()}), as do {@link #barrier}, {@link #addVoter} and {@link #removeVoter}. A
      * command in flight to a leader that loses its quorum times out with an unknown outcome, unless a new leader
      * commits it first.
      */
@@ -40,7 +40,7 @@ public interface ReplicatedLog extends AutoCloseable {
     CompletionStage<Void> barrier(Duration timeout);
 
     /** Returns this member's view of the Raft status, which may be stale. */
-    LogStatus status();
+    RaftMemberStatus status();
 
     /**
      * Registers a listener for changes of leader, role, term or membership. It runs on a log thread and must not block.

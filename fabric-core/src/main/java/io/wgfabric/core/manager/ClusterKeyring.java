@@ -193,7 +193,10 @@ public final class ClusterKeyring {
                     current = unsealKeys(cluster, loadTrust(view), nodeCertLifetime, view, sealers.apply(view));
                     unsealed = current;
                 } catch (CryptoException e) {
-                    LOGGER.log(Level.WARNING, "Cannot unseal the latest signing keys: {0}", e.getMessage());
+                    LOGGER.log(
+                            Level.WARNING,
+                            "Cannot decrypt the latest signing keys of the cluster; still using the previous keys: {0}",
+                            e.getMessage());
                 }
             }
             return current;

@@ -3,7 +3,7 @@ package io.wgfabric.core.manager;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import java.time.Duration;
@@ -72,7 +72,7 @@ public final class LeaderController {
 
     /** Runs one reconcile pass. Never blocks on the network. */
     public void tick() {
-        LogStatus status = log.status();
+        RaftMemberStatus status = log.status();
         if (!status.isLeader()) {
             keyRotations.reset();
             expiry.reset();

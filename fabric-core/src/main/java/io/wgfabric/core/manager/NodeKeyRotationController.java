@@ -131,7 +131,8 @@ final class NodeKeyRotationController {
         }
         LOGGER.log(
                 Level.WARNING,
-                "Nodes {0} did not converge within {1} s of a key rotation phase; skipping them until they converge",
+                "Nodes {0} did not apply a WireGuard key rotation step within {1} s;"
+                        + " rotations will not wait for these nodes until they catch up",
                 late,
                 PHASE_TIMEOUT.toSeconds());
         return stragglers.addAll(late);
@@ -175,7 +176,8 @@ final class NodeKeyRotationController {
                     if (outcome instanceof Outcome.Accepted && !unconverged.isEmpty()) {
                         LOGGER.log(
                                 Level.INFO,
-                                "Key rotation of node {0} advanced past phase {1} without waiting for {2}",
+                                "Key rotation of node {0} advanced past phase {1} without waiting"
+                                        + " for nodes {2}, which have not applied that phase",
                                 node.id(),
                                 rotation.phase(),
                                 unconverged);

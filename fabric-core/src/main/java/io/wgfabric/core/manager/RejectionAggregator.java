@@ -6,7 +6,7 @@ import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.ratelimit.SourceAddresses;
+import io.wgfabric.core.ratelimit.ClientIpNormalizer;
 import io.wgfabric.core.state.InternalCommand.RecordRefusal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -84,7 +84,7 @@ public final class RejectionAggregator {
      * @param remoteAddress the client's network address
      */
     public synchronized void record(String subject, Reason reason, String remoteAddress) {
-        increment(new CounterKey(subject, reason, SourceAddresses.normalize(remoteAddress)), 1);
+        increment(new CounterKey(subject, reason, ClientIpNormalizer.normalize(remoteAddress)), 1);
     }
 
     /** Returns whether the next rejection of a correctly signed token still gets its own audit entry. */

@@ -139,7 +139,7 @@ public final class SigningKeyRotation {
         Bytes activeCertificate = Netmap.caCertificates(view).get(0).certificate();
         if (!Certificates.encode(ca.certificate()).equals(activeCertificate)) {
             throw new RejectedException(new Rejection(
-                    Reason.SEALING_OUTDATED, "this manager cannot unseal the latest CA key yet; retry the request"));
+                    Reason.SEALING_OUTDATED, "this manager cannot decrypt the latest CA key yet; retry the request"));
         }
         return ca;
     }

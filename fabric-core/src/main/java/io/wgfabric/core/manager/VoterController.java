@@ -3,7 +3,7 @@ package io.wgfabric.core.manager;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -27,7 +27,7 @@ final class VoterController {
     }
 
     /** Adds or removes one voter at a time, as Raft requires. */
-    void reconcile(FabricView view, LogStatus status) {
+    void reconcile(FabricView view, RaftMemberStatus status) {
         if (!pending.toCompletableFuture().isDone()) {
             return;
         }
@@ -52,7 +52,7 @@ final class VoterController {
      * Returns whether a voter must be removed. A quarantined manager regains its vote on release, so it is removed only
      * if the remaining voters have a quorum.
      */
-    private static boolean mustLeave(FabricView view, LogStatus status, NodeId id) {
+    private static boolean mustLeave(FabricView view, RaftMemberStatus status, NodeId id) {
         Optional<Node> node = view.node(id);
         if (node.isEmpty()) {
             return !view.nodes().isEmpty();

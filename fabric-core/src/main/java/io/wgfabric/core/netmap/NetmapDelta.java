@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * received it from another manager. The digest detects this, and the node then requests a full netmap.
  *
  * @param previous the oldest revision to which the delta applies
- * @param digest the {@link DigestedNetmap#digest} of the resulting netmap
+ * @param digest the {@link NetmapWithDigest#digest} of the resulting netmap
  * @param header the {@link Netmap#header} of the resulting netmap; null if unchanged
  * @param changed the added or modified members, sorted by ID
  * @param removed the IDs of removed members, sorted
@@ -39,7 +39,8 @@ public record NetmapDelta(
         Objects.requireNonNull(digest);
         var unused = new StateVersion(epoch, revision); // validates the epoch and revision
         if (!previous.isBefore(revision)) {
-            throw new IllegalArgumentException("netmap delta must advance the revision");
+            throw new IllegalArgumentException(
+                    "the revision of a netmap delta must be newer than the revision that it is based on");
         }
         // Empty lists are omitted from the JSON.
         changed = changed == null || changed.isEmpty() ? null : List.copyOf(changed);
@@ -61,7 +62,7 @@ public record NetmapDelta(
     }
 
     /** Computes the delta from a netmap to a newer one of the same cluster. Both must have the same epoch. */
-    public static NetmapDelta between(DigestedNetmap older, DigestedNetmap newer) {
+    public static NetmapDelta between(NetmapWithDigest older, NetmapWithDigest newer) {
         Netmap from = older.netmap();
         Netmap to = newer.netmap();
         List<Member> changed = new ArrayList<>();

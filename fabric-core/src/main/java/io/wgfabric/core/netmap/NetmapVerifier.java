@@ -154,7 +154,7 @@ public final class NetmapVerifier {
             throw new NetmapGapException("netmap delta goes from revision " + delta.previous() + " to "
                     + delta.stateVersion() + ", but this node has " + current.stateVersion());
         }
-        DigestedNetmap next = base.digested().apply(delta);
+        NetmapWithDigest next = base.digested().apply(delta);
         if (!next.digest().equals(delta.digest())) {
             throw new NetmapGapException("netmap delta to " + delta.stateVersion()
                     + " does not apply to this node's netmap at " + current.stateVersion() + ": digest mismatch");
@@ -196,12 +196,14 @@ public final class NetmapVerifier {
                 throw new CryptoException("netmap is for a different cluster: " + netmap.cluster());
             }
             if (netmap.minSignerGeneration() > generation) {
-                throw new CryptoException("netmap retires its own signing key");
+                throw new CryptoException(
+                        "netmap is invalid: it is signed with a key that the netmap itself declares retired");
             }
             if (!chainsTo(chain, trustBundleAfter(netmap, trusted))) {
-                throw new CryptoException("netmap retires the CA of its own signer");
+                throw new CryptoException("netmap is invalid: its signing certificate was issued by a"
+                        + " CA that the netmap itself removes from the trusted CAs");
             }
-            return new VerifiedNetmap(DigestedNetmap.of(netmap), chain, generation);
+            return new VerifiedNetmap(NetmapWithDigest.of(netmap), chain, generation);
         } catch (CryptoException e) {
             throw e;
         } catch (JoseException | GeneralSecurityException | RuntimeException e) {

@@ -39,7 +39,7 @@ public final class PublishedNetmap {
         }
     }
 
-    private final DigestedNetmap latest;
+    private final NetmapWithDigest latest;
     private final NetmapSigner signer;
     private final String base;
     private final Revision baseRevision;
@@ -47,7 +47,7 @@ public final class PublishedNetmap {
     private final List<PublishedDelta> deltas;
 
     private PublishedNetmap(
-            DigestedNetmap latest,
+            NetmapWithDigest latest,
             NetmapSigner signer,
             String base,
             Revision baseRevision,
@@ -61,10 +61,10 @@ public final class PublishedNetmap {
 
     /** Signs a netmap as the base, with no deltas. */
     public static PublishedNetmap of(Netmap netmap, NetmapSigner signer) {
-        return rebase(DigestedNetmap.of(netmap), signer, List.of());
+        return rebase(NetmapWithDigest.of(netmap), signer, List.of());
     }
 
-    private static PublishedNetmap rebase(DigestedNetmap latest, NetmapSigner signer, List<PublishedDelta> retained) {
+    private static PublishedNetmap rebase(NetmapWithDigest latest, NetmapSigner signer, List<PublishedDelta> retained) {
         String base = signer.sign(latest.netmap());
         return new PublishedNetmap(
                 latest, signer, base, latest.netmap().revision(), newestWithin(retained, base.length()));
@@ -90,7 +90,7 @@ public final class PublishedNetmap {
         if (currentSigner != signer || !netmap.trustFields().equals(netmap().trustFields())) {
             return of(netmap, currentSigner);
         }
-        DigestedNetmap next = latest.next(netmap);
+        NetmapWithDigest next = latest.next(netmap);
         NetmapDelta delta = NetmapDelta.between(latest, next);
         List<PublishedDelta> appended = new ArrayList<>(deltas);
         appended.add(PublishedDelta.of(delta, signer.sign(delta)));

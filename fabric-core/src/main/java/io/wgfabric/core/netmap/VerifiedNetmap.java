@@ -10,17 +10,17 @@ import java.util.List;
  * {@link NetmapVerifier} creates instances.
  */
 public final class VerifiedNetmap {
-    private final DigestedNetmap digested;
+    private final NetmapWithDigest digested;
     private final List<X509Certificate> chain;
     private final int generation;
     private final String signer;
     private final String header;
 
-    VerifiedNetmap(DigestedNetmap digested, List<X509Certificate> chain, int generation) {
+    VerifiedNetmap(NetmapWithDigest digested, List<X509Certificate> chain, int generation) {
         this(digested, chain, generation, SignedNetmapDelta.thumbprint(chain.get(0)));
     }
 
-    private VerifiedNetmap(DigestedNetmap digested, List<X509Certificate> chain, int generation, String signer) {
+    private VerifiedNetmap(NetmapWithDigest digested, List<X509Certificate> chain, int generation, String signer) {
         this.digested = digested;
         this.chain = List.copyOf(chain);
         this.generation = generation;
@@ -28,11 +28,11 @@ public final class VerifiedNetmap {
         header = SignedNetmapDelta.header(signer);
     }
 
-    VerifiedNetmap with(DigestedNetmap next) {
+    VerifiedNetmap with(NetmapWithDigest next) {
         return new VerifiedNetmap(next, chain, generation, signer);
     }
 
-    DigestedNetmap digested() {
+    NetmapWithDigest digested() {
         return digested;
     }
 

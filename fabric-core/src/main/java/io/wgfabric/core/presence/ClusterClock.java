@@ -1,7 +1,7 @@
 package io.wgfabric.core.presence;
 
 import io.wgfabric.core.codec.JsonRecordCodec;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -56,7 +56,7 @@ public final class ClusterClock implements InstantSource {
 
     private final InstantSource wallClock;
     private final InstantSource monotonicClock;
-    private final Supplier<LogStatus> status;
+    private final Supplier<RaftMemberStatus> status;
     private final Consumer<byte[]> broadcast;
 
     /** The offset of each other manager's clock from the local monotonic clock. */
@@ -86,7 +86,7 @@ public final class ClusterClock implements InstantSource {
     public ClusterClock(
             InstantSource wallClock,
             InstantSource monotonicClock,
-            Supplier<LogStatus> status,
+            Supplier<RaftMemberStatus> status,
             Consumer<byte[]> broadcast) {
         this.wallClock = wallClock;
         this.monotonicClock = monotonicClock;
@@ -155,7 +155,7 @@ public final class ClusterClock implements InstantSource {
     }
 
     private ClockReadings readClocks() {
-        LogStatus status = this.status.get();
+        RaftMemberStatus status = this.status.get();
         List<Instant> readings = new ArrayList<>();
         Instant now = monotonicClock.instant();
         for (String voter : status.voters()) {
@@ -172,7 +172,7 @@ public final class ClusterClock implements InstantSource {
 
     /** Broadcasts this host's time to the other managers and logs a warning if its clock is skewed. */
     public void broadcastTime() {
-        LogStatus status = this.status.get();
+        RaftMemberStatus status = this.status.get();
         offsets.keySet().retainAll(status.voters());
         if (status.connected().size() > 1) {
             broadcast.accept(JsonRecordCodec.write(

@@ -147,8 +147,8 @@ public final class NetmapDriftDetector {
             driftCount.increment();
             LOGGER.log(
                     Level.WARNING,
-                    "Netmap drift on node {0}: {1}, for {2} s. Check its connection to"
-                            + " the managers; if that works, a manager may be compromised",
+                    "Node {0} has been out of sync with the cluster state for {2} s: {1}. Check the"
+                            + " connection from the node to the managers; if that works, a manager may be compromised",
                     source.node(),
                     description,
                     GRACE_PERIOD.toSeconds());

@@ -87,7 +87,8 @@ public final class NodePresenceTracker {
         PairGossip {
             Objects.requireNonNull(node);
             if (pairs.size() > Heartbeat.MAX_PAIRS) {
-                throw new IllegalArgumentException("gossip message has more pair reports than a heartbeat allows");
+                throw new IllegalArgumentException("gossip message from another manager has more tunnel status"
+                        + " reports for one node than a heartbeat may contain");
             }
             pairs = List.copyOf(pairs);
         }

@@ -48,7 +48,7 @@ public final class RateLimiter {
     /** Consumes one token, or returns false if the source has exceeded its rate limit. */
     public synchronized boolean tryAcquire(String address) {
         long now = nanoTime.getAsLong();
-        Bucket bucket = buckets.computeIfAbsent(SourceAddresses.normalize(address), source -> {
+        Bucket bucket = buckets.computeIfAbsent(ClientIpNormalizer.normalize(address), source -> {
             Bucket created = new Bucket();
             created.lastRefillNanos = now;
             created.tokens = burst;

@@ -1,9 +1,9 @@
 package io.wgfabric.core.replica;
 
 import io.wgfabric.api.AuditEntry;
-import io.wgfabric.api.ChangeBatch;
 import io.wgfabric.api.Cursor;
 import io.wgfabric.api.Event;
+import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.TokenId;
@@ -26,13 +26,13 @@ final class ChangeFeed {
     private ChangeFeed() {}
 
     /** Returns the changes after a cursor, or empty if the state has none yet. */
-    static Optional<ChangeBatch> after(FabricState state, Cursor cursor) {
+    static Optional<EventBatch> after(FabricState state, Cursor cursor) {
         FabricView view = new StateView(state);
         AuditChain chain = state.audit();
         long epoch = view.stateVersion().epoch();
         long dropped = chain.count() - chain.entries().size();
         if (cursor.epoch() < epoch || (cursor.epoch() == epoch && cursor.entry() < dropped)) {
-            return Optional.of(new ChangeBatch(List.of(), new Cursor(epoch, chain.count()), true));
+            return Optional.of(new EventBatch(List.of(), new Cursor(epoch, chain.count()), true));
         }
         if (cursor.epoch() > epoch || cursor.entry() >= chain.count()) {
             return Optional.empty();
@@ -42,7 +42,7 @@ final class ChangeFeed {
                 .filter(entry -> entry.outcome().equals("accepted"))
                 .flatMap(entry -> events(entry, view))
                 .toList();
-        return Optional.of(new ChangeBatch(events, new Cursor(epoch, last), false));
+        return Optional.of(new EventBatch(events, new Cursor(epoch, last), false));
     }
 
     private static Stream<Event> events(AuditEntry entry, FabricView view) {

@@ -46,6 +46,7 @@ public final class OfflineReplica implements Replica {
 
     @Override
     public void onHalt(Throwable cause) {
-        throw new IllegalStateException("offline replay has halted", cause);
+        throw new IllegalStateException(
+                "offline replay of the Raft log stopped because the state machine failed", cause);
     }
 }

@@ -1,9 +1,9 @@
 package io.wgfabric.core.replica;
 
-import io.wgfabric.api.ChangeBatch;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Cursor;
+import io.wgfabric.api.EventBatch;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
@@ -15,9 +15,9 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.log.LogException;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
+import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.presence.MonotonicClock;
 import io.wgfabric.core.state.CommandRegistry;
@@ -124,7 +124,7 @@ public final class ReplicatedFabric implements Fabric {
     /**
      * Opens the fabric as an older software version would, supporting only the given feature level.
      *
-     * @throws io.wgfabric.core.log.LogException if the stored state has a higher level; the message explains the fix
+     * @throws io.wgfabric.core.log.ReplicatedLogException if the stored state has a higher level; the message explains the fix
      */
     public static ReplicatedFabric open(ReplicatedLog log, InstantSource clock, int supportedLevel) {
         ReplicatedFabric fabric = new ReplicatedFabric(log, clock, supportedLevel);
@@ -202,8 +202,10 @@ public final class ReplicatedFabric implements Fabric {
                 .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(failure -> {
                     LOGGER.log(Level.WARNING, "Application authorizer failed or timed out", failure);
-                    throw new LogException(
-                            LogException.Outcome.NOT_APPLIED, "application authorizer failed or timed out", failure);
+                    throw new ReplicatedLogException(
+                            ReplicatedLogException.Outcome.NOT_APPLIED,
+                            "application authorizer failed or timed out",
+                            failure);
                 })
                 .thenCompose(allowed -> allowed
                         ? propose(actor, request, command, appendExecutor)
@@ -232,8 +234,8 @@ public final class ReplicatedFabric implements Fabric {
             // Dry-run the command: one that throws would halt every replica once committed.
             var unused = OfflineReplica.applyCommand(state, bytes);
         } catch (RuntimeException e) {
-            return CompletableFuture.failedFuture(new LogException(
-                    LogException.Outcome.NOT_APPLIED, "cannot evaluate the command: " + e.getMessage(), e));
+            return CompletableFuture.failedFuture(new ReplicatedLogException(
+                    ReplicatedLogException.Outcome.NOT_APPLIED, "cannot evaluate the command: " + e.getMessage(), e));
         }
         return CompletableFuture.completedFuture(bytes)
                 .thenComposeAsync(entry -> log.append(entry, TIMEOUT), appendExecutor)
@@ -335,8 +337,8 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     @Override
-    public CompletableFuture<ChangeBatch> changesAfter(Cursor cursor) {
-        CompletableFuture<ChangeBatch> changes = new CompletableFuture<>();
+    public CompletableFuture<EventBatch> changesAfter(Cursor cursor) {
+        CompletableFuture<EventBatch> changes = new CompletableFuture<>();
         Runnable poll = () -> {
             ChangeFeed.after(state, cursor).ifPresent(changes::complete);
             if (closed) {
@@ -377,7 +379,11 @@ public final class ReplicatedFabric implements Fabric {
                     try {
                         watcher.accept(view);
                     } catch (RuntimeException e) {
-                        LOGGER.log(Level.WARNING, "State watcher threw an exception", e);
+                        LOGGER.log(
+                                Level.WARNING,
+                                "A listener for cluster state changes threw an exception;"
+                                        + " the other listeners are still notified",
+                                e);
                     }
                 }
             });

@@ -135,7 +135,12 @@ public final class CommandRegistry {
                     Command.RevokeOperator.class,
                     c -> admins(c.operator()),
                     OperatorHandler::revoke),
-            define("approve-node/1", 2, Command.ApproveNode.class, c -> operators(c.node()), ApprovalHandler::approve),
+            define(
+                    "approve-node/1",
+                    2,
+                    Command.ApproveNode.class,
+                    c -> operators(c.node()),
+                    NodeApprovalHandler::approve),
             define(
                     "end-quarantine/1",
                     2,

@@ -169,8 +169,8 @@ public final class ApiRequests {
                     || client == null
                     || roles == null
                     || (scopes != null && scopes.stream().anyMatch(Objects::isNull))) {
-                throw new IllegalArgumentException(
-                        "identity provider requires issuer, client and roles, and its scopes must be strings");
+                throw new IllegalArgumentException("identity provider settings require the fields 'issuer', 'client'"
+                        + " and 'roles'; each entry of 'scopes' must be a string");
             }
             if (toString().contains(OperatorCredential.PREFIX)) {
                 throw new IllegalArgumentException(

@@ -141,7 +141,8 @@ public final class DeviceMessages {
             addresses = List.copyOf(addresses);
             peers = List.copyOf(peers);
             if (peers.isEmpty()) {
-                throw new IllegalArgumentException("import must contain at least one peer");
+                throw new IllegalArgumentException(
+                        "the WireGuard configuration to import must contain at least one peer");
             }
         }
 

@@ -20,7 +20,8 @@ public record DeviceTunnelReport(
         Objects.requireNonNull(endpoint);
         handshakeMillis = Math.max(0, Math.min(handshakeMillis, Limits.MAX_DEVICE_TTL.toMillis()));
         if (receivedBytes < 0 || sentBytes < 0) {
-            throw new IllegalArgumentException("byte counters must not be negative");
+            throw new IllegalArgumentException(
+                    "sent and received byte counters in a device tunnel report must not be negative");
         }
     }
 }

@@ -130,22 +130,23 @@ public record Heartbeat(
         Objects.requireNonNull(applied);
         Objects.requireNonNull(settled);
         if ((digest != null && digest.length() != DIGEST_BYTES) || (refused != null && refused < 0)) {
-            throw new IllegalArgumentException("heartbeat digest must be " + DIGEST_BYTES
-                    + " bytes, and its rejection count must not be negative");
+            throw new IllegalArgumentException("invalid heartbeat: the netmap digest is not " + DIGEST_BYTES
+                    + " bytes long, or the count of rejected netmaps is negative");
         }
         if (version.length() > MAX_LENGTH || backend.length() > MAX_LENGTH || peers < 0 || epoch < 0) {
-            throw new IllegalArgumentException("heartbeat version and backend must be at most " + MAX_LENGTH
-                    + " characters, and its peer count and epoch must not be negative");
+            throw new IllegalArgumentException("heartbeat fields 'version' and 'backend' must be at most " + MAX_LENGTH
+                    + " characters; fields 'peers' and 'epoch' must not be negative");
         }
         if (awaits != null && awaits.size() > MAX_AWAITED) {
-            throw new IllegalArgumentException("heartbeat must list at most " + MAX_AWAITED + " awaited nodes");
+            throw new IllegalArgumentException("heartbeat field 'awaits' must list at most " + MAX_AWAITED + " nodes");
         }
         if (pairs != null && pairs.size() > MAX_PAIRS) {
-            throw new IllegalArgumentException("heartbeat must contain at most " + MAX_PAIRS + " pair reports");
+            throw new IllegalArgumentException(
+                    "heartbeat must contain at most " + MAX_PAIRS + " tunnel status reports");
         }
         if (open != null && open.length() > MAX_REASON_LENGTH) {
-            throw new IllegalArgumentException(
-                    "heartbeat field 'open' must be at most " + MAX_REASON_LENGTH + " characters");
+            throw new IllegalArgumentException("heartbeat field 'open' (the reason why the node does"
+                    + " not enforce the access policy) must be at most " + MAX_REASON_LENGTH + " characters");
         }
         awaits = awaits == null ? null : List.copyOf(awaits);
         pairs = pairs == null ? null : List.copyOf(pairs);

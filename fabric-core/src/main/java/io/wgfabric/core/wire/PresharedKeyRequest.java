@@ -32,8 +32,8 @@ public record PresharedKeyRequest(List<PeerPair> pairs) {
     public PresharedKeyRequest {
         pairs = List.copyOf(pairs);
         if (pairs.size() > Limits.MAX_PSKS_PER_REQUEST) {
-            throw new IllegalArgumentException(
-                    "PSK request must contain at most " + Limits.MAX_PSKS_PER_REQUEST + " pairs");
+            throw new IllegalArgumentException("a request for pre-shared keys must list at most "
+                    + Limits.MAX_PSKS_PER_REQUEST + " pairs of WireGuard keys");
         }
     }
 }

@@ -40,9 +40,9 @@ import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.crypto.CaCertificate;
-import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
+import io.wgfabric.core.netmap.NetmapWithDigest;
 import io.wgfabric.core.state.CommandRegistry;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
@@ -423,15 +423,15 @@ public final class GoldenFileFixtures {
         Netmap base = netmap();
         Netmap.Member manager = base.members().get(0);
         Netmap.Member peer = base.members().get(1);
-        DigestedNetmap older = DigestedNetmap.of(netmapAt(42, List.of(peer, manager), null));
+        NetmapWithDigest older = NetmapWithDigest.of(netmapAt(42, List.of(peer, manager), null));
         Map<String, NetmapDelta> deltas = new TreeMap<>();
         deltas.put(
                 "netmap-delta-1",
                 NetmapDelta.between(
-                        older, DigestedNetmap.of(netmapAt(43, hubNetmap(null).members(), Topology.HUB))));
+                        older, NetmapWithDigest.of(netmapAt(43, hubNetmap(null).members(), Topology.HUB))));
         deltas.put(
                 "netmap-delta-1-members",
-                NetmapDelta.between(older, DigestedNetmap.of(netmapAt(43, List.of(peer), null))));
+                NetmapDelta.between(older, NetmapWithDigest.of(netmapAt(43, List.of(peer), null))));
         return deltas;
     }
 

@@ -15,10 +15,10 @@ import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.crypto.JoinTokenCodec;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.NodeIdentity;
-import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapSigner;
+import io.wgfabric.core.netmap.NetmapWithDigest;
 import io.wgfabric.core.replica.OfflineReplica;
 import io.wgfabric.core.state.TestStateMachine;
 import java.io.IOException;
@@ -86,7 +86,7 @@ record FuzzCorpus(
         Netmap netmap = Netmap.of(OfflineReplica.viewOf(FuzzTargets.state())).orElseThrow();
         Netmap later =
                 Netmap.of(OfflineReplica.viewOf(FuzzTargets.laterState())).orElseThrow();
-        NetmapDelta delta = NetmapDelta.between(DigestedNetmap.of(netmap), DigestedNetmap.of(later));
+        NetmapDelta delta = NetmapDelta.between(NetmapWithDigest.of(netmap), NetmapWithDigest.of(later));
         return new FuzzCorpus(
                 ascii(signed),
                 Bytes.of(tokenPair.getPublic().getEncoded()),

@@ -41,10 +41,10 @@ import io.wgfabric.core.crypto.NodeIdentity;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.netmap.NetmapWithDigest;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import io.wgfabric.core.replica.OfflineReplica;
@@ -292,8 +292,9 @@ final class FuzzTargets {
         Netmap netmap = Netmap.of(OfflineReplica.viewOf(state)).orElseThrow();
         List<byte[]> wire = new ArrayList<>();
         NetmapDelta delta = NetmapDelta.between(
-                DigestedNetmap.of(netmap),
-                DigestedNetmap.of(Netmap.of(OfflineReplica.viewOf(laterState())).orElseThrow()));
+                NetmapWithDigest.of(netmap),
+                NetmapWithDigest.of(
+                        Netmap.of(OfflineReplica.viewOf(laterState())).orElseThrow()));
         for (Object value : List.of(request, response, heartbeat, netmap, delta)) {
             wire.add(Json.mapper().writeValueAsBytes(value));
         }
@@ -302,8 +303,8 @@ final class FuzzTargets {
 
     private boolean wire(byte[] input) {
         boolean accepted = false;
-        DigestedNetmap before =
-                DigestedNetmap.of(Netmap.of(OfflineReplica.viewOf(state)).orElseThrow());
+        NetmapWithDigest before =
+                NetmapWithDigest.of(Netmap.of(OfflineReplica.viewOf(state)).orElseThrow());
         for (Class<?> type :
                 List.of(JoinRequest.class, JoinResponse.class, Heartbeat.class, Netmap.class, NetmapDelta.class)) {
             try {

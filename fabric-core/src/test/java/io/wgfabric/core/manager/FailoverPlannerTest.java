@@ -17,7 +17,7 @@ import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.Topology;
-import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
@@ -51,7 +51,7 @@ class FailoverPlannerTest {
     private static final Endpoint PHONE_ENDPOINT = Endpoint.parse("203.0.113.9:40000");
 
     private Instant now = TestStateMachine.START;
-    private final ReplicatedFabric fabric = ReplicatedFabric.open(new InProcessLog(), () -> now);
+    private final ReplicatedFabric fabric = ReplicatedFabric.open(new InMemoryReplicatedLog(), () -> now);
     private final NodePresenceTracker presence = new NodePresenceTracker(() -> now);
     private final Set<NodeId> linkDown = new HashSet<>();
     private final Map<NodeId, Instant> handshakes = new HashMap<>();

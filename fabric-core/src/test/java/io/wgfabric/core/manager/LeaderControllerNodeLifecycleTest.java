@@ -20,8 +20,8 @@ import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
@@ -54,7 +54,7 @@ class LeaderControllerNodeLifecycleTest {
     private Instant now = TestStateMachine.START;
     private boolean isLeader = true;
     private final InstantSource clock = () -> now;
-    private final ReplicatedFabric fabric = ReplicatedFabric.open(new InProcessLog(), clock);
+    private final ReplicatedFabric fabric = ReplicatedFabric.open(new InMemoryReplicatedLog(), clock);
     private final NodePresenceTracker presence = new NodePresenceTracker(clock);
     private final LeaderController controller = new LeaderController(fabric, log(), presence, clock);
     private int requests;
@@ -66,9 +66,9 @@ class LeaderControllerNodeLifecycleTest {
                 new Class<?>[] {ReplicatedLog.class},
                 (proxy, method, arguments) -> switch (method.getName()) {
                     case "status" ->
-                        new LogStatus(
+                        new RaftMemberStatus(
                                 "m",
-                                isLeader ? LogStatus.Role.LEADER : LogStatus.Role.FOLLOWER,
+                                isLeader ? RaftMemberStatus.Role.LEADER : RaftMemberStatus.Role.FOLLOWER,
                                 isLeader ? "m" : "other",
                                 1,
                                 0,

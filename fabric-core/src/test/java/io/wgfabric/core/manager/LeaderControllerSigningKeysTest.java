@@ -9,7 +9,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FeatureLevels;
@@ -31,7 +31,7 @@ class LeaderControllerSigningKeysTest {
 
     private Instant now = TestStateMachine.START;
     private final InstantSource clock = () -> now;
-    private final InProcessLog log = new InProcessLog();
+    private final InMemoryReplicatedLog log = new InMemoryReplicatedLog();
     private final ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
     private final LeaderController controller =
             new LeaderController(fabric, log, new NodePresenceTracker(clock), clock);

@@ -8,8 +8,8 @@ import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
@@ -32,7 +32,7 @@ class LeaderControllerVoterSyncTest {
     private static final String M2 = NodeId.of(2).text();
     private static final String M3 = NodeId.of(3).text();
 
-    private final ReplicatedFabric fabric = ReplicatedFabric.open(new InProcessLog(), CLOCK);
+    private final ReplicatedFabric fabric = ReplicatedFabric.open(new InMemoryReplicatedLog(), CLOCK);
     private final List<String> changes = new ArrayList<>();
     private final Set<String> voters = new TreeSet<>(Set.of(M1, M2, M3));
     private final Set<String> connected = new TreeSet<>(voters);
@@ -47,8 +47,15 @@ class LeaderControllerVoterSyncTest {
                 new Class<?>[] {ReplicatedLog.class},
                 (proxy, method, arguments) -> switch (method.getName()) {
                     case "status" ->
-                        new LogStatus(
-                                M1, LogStatus.Role.LEADER, M1, 1, 0, 0, new TreeSet<>(voters), Set.copyOf(connected));
+                        new RaftMemberStatus(
+                                M1,
+                                RaftMemberStatus.Role.LEADER,
+                                M1,
+                                1,
+                                0,
+                                0,
+                                new TreeSet<>(voters),
+                                Set.copyOf(connected));
                     case "addVoter", "removeVoter" -> {
                         changes.add(method.getName() + " " + arguments[0]);
                         yield CompletableFuture.completedFuture(null);

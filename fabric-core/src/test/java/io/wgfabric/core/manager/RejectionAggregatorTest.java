@@ -7,7 +7,7 @@ import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.EmbeddedFabric;
-import io.wgfabric.core.ratelimit.SourceAddresses;
+import io.wgfabric.core.ratelimit.ClientIpNormalizer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -95,6 +95,6 @@ class RejectionAggregatorTest {
         "::2:3:4:5:6:7:8, 0:2:3:4::/64",
     })
     void normalizesIpv6SourceToItsSubnet(String address, String source) {
-        assertEquals(source, SourceAddresses.normalize(address));
+        assertEquals(source, ClientIpNormalizer.normalize(address));
     }
 }

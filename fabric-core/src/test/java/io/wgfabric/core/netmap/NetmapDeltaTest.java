@@ -22,8 +22,8 @@ class NetmapDeltaTest {
 
     @Test
     void joinDeltaContainsOnlyNewMember() {
-        DigestedNetmap before = DigestedNetmap.of(TestNetmaps.mesh(10, 100));
-        DigestedNetmap after = before.next(TestNetmaps.mesh(11, 101));
+        NetmapWithDigest before = NetmapWithDigest.of(TestNetmaps.mesh(10, 100));
+        NetmapWithDigest after = before.next(TestNetmaps.mesh(11, 101));
 
         NetmapDelta delta = NetmapDelta.between(before, after);
 
@@ -35,8 +35,8 @@ class NetmapDeltaTest {
 
     @Test
     void joinDeltaIsSmall() {
-        DigestedNetmap before = DigestedNetmap.of(TestNetmaps.mesh(1_000, 100));
-        DigestedNetmap after = before.next(TestNetmaps.mesh(1_001, 101));
+        NetmapWithDigest before = NetmapWithDigest.of(TestNetmaps.mesh(1_000, 100));
+        NetmapWithDigest after = before.next(TestNetmaps.mesh(1_001, 101));
 
         String line =
                 TestNetmaps.SIGNER.sign(NetmapDelta.between(before, after)).line();
@@ -49,7 +49,7 @@ class NetmapDeltaTest {
         Netmap old = TestNetmaps.mesh(10, 3);
         Netmap changed = new Netmap(
                 old.cluster(), 1, new Revision(11), 1280, List.of(Prefix.parse("10.0.0.0/8")), old.members());
-        DigestedNetmap before = DigestedNetmap.of(old);
+        NetmapWithDigest before = NetmapWithDigest.of(old);
 
         NetmapDelta delta = NetmapDelta.between(before, before.next(changed));
 
@@ -60,19 +60,19 @@ class NetmapDeltaTest {
 
     @Test
     void digestCoversContentButNotRevision() {
-        DigestedNetmap mesh = DigestedNetmap.of(TestNetmaps.mesh(10, 5));
+        NetmapWithDigest mesh = NetmapWithDigest.of(TestNetmaps.mesh(10, 5));
 
-        assertEquals(mesh.digest(), DigestedNetmap.of(TestNetmaps.mesh(99, 5)).digest());
+        assertEquals(mesh.digest(), NetmapWithDigest.of(TestNetmaps.mesh(99, 5)).digest());
         assertEquals(
                 mesh.digest(),
-                DigestedNetmap.of(TestNetmaps.mesh(9, 4))
+                NetmapWithDigest.of(TestNetmaps.mesh(9, 4))
                         .next(TestNetmaps.mesh(10, 5))
                         .digest());
-        assertFalse(
-                mesh.digest().equals(DigestedNetmap.of(TestNetmaps.mesh(10, 6)).digest()));
+        assertFalse(mesh.digest()
+                .equals(NetmapWithDigest.of(TestNetmaps.mesh(10, 6)).digest()));
         Netmap old = mesh.netmap();
         Netmap smallerMtu = new Netmap(old.cluster(), 1, old.revision(), 1280, old.pools(), old.members());
-        assertFalse(mesh.digest().equals(DigestedNetmap.of(smallerMtu).digest()));
+        assertFalse(mesh.digest().equals(NetmapWithDigest.of(smallerMtu).digest()));
     }
 
     /** A random sequence of netmaps, one per revision. */
@@ -180,7 +180,7 @@ class NetmapDeltaTest {
 
     @Test
     void deltaMustAdvanceRevision() {
-        DigestedNetmap mesh = DigestedNetmap.of(TestNetmaps.mesh(5, 1));
+        NetmapWithDigest mesh = NetmapWithDigest.of(TestNetmaps.mesh(5, 1));
         assertThrows(IllegalArgumentException.class, () -> NetmapDelta.between(mesh, mesh));
         assertEquals(
                 List.of(NodeId.of(0)),

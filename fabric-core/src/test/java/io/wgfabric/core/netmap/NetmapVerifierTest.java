@@ -28,7 +28,7 @@ class NetmapVerifierTest {
             verifier.verify(SignedNetmap.of(TestNetmaps.SIGNER.sign(TestNetmaps.mesh(10, 3))), 1);
 
     private static NetmapDelta delta(long from, int before, long to, int after) {
-        DigestedNetmap older = DigestedNetmap.of(TestNetmaps.mesh(from, before));
+        NetmapWithDigest older = NetmapWithDigest.of(TestNetmaps.mesh(from, before));
         return NetmapDelta.between(older, older.next(TestNetmaps.mesh(to, after)));
     }
 
@@ -104,7 +104,7 @@ class NetmapVerifierTest {
     void rejectsDeltaOfOtherCluster() {
         ClusterId other = ClusterId.of(8);
         Netmap foreignNetmap = new Netmap(other, 1, new Revision(10), 1420, List.of(), List.of());
-        DigestedNetmap older = DigestedNetmap.of(foreignNetmap);
+        NetmapWithDigest older = NetmapWithDigest.of(foreignNetmap);
         NetmapDelta foreign = NetmapDelta.between(older, older.next(foreignNetmap.with(new Revision(11), List.of())));
         assertRejected(
                 "is for a different cluster",
@@ -158,7 +158,7 @@ class NetmapVerifierTest {
     @Test
     void rejectsDeltaThatChangesTrustSettings() {
         Netmap old = current.netmap();
-        DigestedNetmap older = DigestedNetmap.of(old);
+        NetmapWithDigest older = NetmapWithDigest.of(old);
         Netmap retiring = new Netmap(
                 old.cluster(), 1, new Revision(11), old.mtu(), old.pools(), old.members(), 2, null, null, null);
         String malicious = TestNetmaps.SIGNER

@@ -117,7 +117,8 @@ class PublishedNetmapTest {
                 .next(TestNetmaps.mesh(7, 12), TestNetmaps.SIGNER);
 
         assertEquals(
-                Optional.of(DigestedNetmap.of(TestNetmaps.mesh(3, 11)).digest()), published.digestAt(new Revision(3)));
+                Optional.of(NetmapWithDigest.of(TestNetmaps.mesh(3, 11)).digest()),
+                published.digestAt(new Revision(3)));
         assertEquals(Optional.empty(), published.digestAt(new Revision(5)));
         assertEquals(Optional.of(published.digest()), published.digestAt(new Revision(7)));
         assertEquals(Optional.of(published.digest()), published.digestAt(new Revision(9)));

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
@@ -35,8 +35,9 @@ class ClusterClockTest {
         }
         for (String id : voters) {
             skew.put(id, Duration.ZERO);
-            LogStatus status = new LogStatus(id, LogStatus.Role.FOLLOWER, "m1", 1, 1, 1, voters, Set.copyOf(voters));
-            InProcessLog delegate = new InProcessLog();
+            RaftMemberStatus status =
+                    new RaftMemberStatus(id, RaftMemberStatus.Role.FOLLOWER, "m1", 1, 1, 1, voters, Set.copyOf(voters));
+            InMemoryReplicatedLog delegate = new InMemoryReplicatedLog();
             ReplicatedLog log = (ReplicatedLog) Proxy.newProxyInstance(
                     getClass().getClassLoader(), new Class<?>[] {ReplicatedLog.class}, (proxy, method, arguments) -> {
                         if (method.getName().equals("broadcast")) {

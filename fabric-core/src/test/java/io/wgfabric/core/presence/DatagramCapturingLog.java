@@ -1,6 +1,6 @@
 package io.wgfabric.core.presence;
 
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
 import java.time.Duration;
@@ -26,7 +26,7 @@ record DatagramCapturingLog(ReplicatedLog log, Consumer<byte[]> datagrams) imple
     }
 
     @Override
-    public LogStatus status() {
+    public RaftMemberStatus status() {
         return log.status();
     }
 

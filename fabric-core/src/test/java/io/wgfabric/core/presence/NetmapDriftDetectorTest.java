@@ -12,9 +12,9 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.KeyPairs;
-import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
+import io.wgfabric.core.netmap.NetmapWithDigest;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.core.wire.Heartbeat;
 import java.security.KeyPair;
@@ -48,7 +48,7 @@ class NetmapDriftDetectorTest {
     }
 
     private static Bytes digest(long revision) {
-        return DigestedNetmap.of(netmap(revision)).digest();
+        return NetmapWithDigest.of(netmap(revision)).digest();
     }
 
     private void change(long revision) {

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,13 +40,14 @@ class NodePresenceTrackerTest {
         assertEquals(
                 Optional.empty(), presence.last(NODE), "a liveness signal before the first heartbeat must be ignored");
         presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
-        presence.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> {}));
+        presence.gossip(new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> {}));
         Instant first = now;
         now = now.plusSeconds(10);
         presence.confirmAlive(NODE, Duration.ofSeconds(1));
         presence.confirmAlive(NODE, Duration.ofSeconds(5));
         NodePresenceTracker other = new NodePresenceTracker(clock);
-        presence.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> other.onGossip("m1", datagram)));
+        presence.gossip(
+                new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> other.onGossip("m1", datagram)));
 
         assertEquals(
                 new NodePresenceTracker.LastHeartbeat(now.minusSeconds(1), first, "m1", "192.0.2.7", heartbeat(7)),
@@ -66,7 +67,7 @@ class NodePresenceTrackerTest {
     void gossipPreservesHeartbeatAge() {
         NodePresenceTracker other = new NodePresenceTracker(clock);
         byte[][] sent = new byte[1][];
-        InProcessLog log = new InProcessLog();
+        InMemoryReplicatedLog log = new InMemoryReplicatedLog();
         presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
         now = now.plusSeconds(2);
         presence.gossip(new DatagramCapturingLog(log, datagram -> sent[0] = datagram));
@@ -82,7 +83,7 @@ class NodePresenceTrackerTest {
         byte[][] sent = new byte[1][];
         presence.recordHeartbeat(NODE, heartbeat(1));
         now = now.plus(Duration.ofSeconds(3));
-        presence.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> sent[0] = datagram));
+        presence.gossip(new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> sent[0] = datagram));
         other.recordHeartbeat(NODE, heartbeat(2));
         other.onGossip("m1", sent[0]);
         assertEquals(new Revision(2), other.last(NODE).orElseThrow().heartbeat().settled());
@@ -100,7 +101,8 @@ class NodePresenceTrackerTest {
         private final NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3600));
 
         void gossip() {
-            sender.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> receiver.onGossip("m1", datagram)));
+            sender.gossip(new DatagramCapturingLog(
+                    new InMemoryReplicatedLog(), datagram -> receiver.onGossip("m1", datagram)));
         }
     }
 
@@ -126,13 +128,15 @@ class NodePresenceTrackerTest {
         now = now.plusSeconds(3);
         presence.recordHeartbeat(NODE, heartbeat(2));
         Instant last = now;
-        presence.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> {}));
+        presence.gossip(new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> {}));
         now = now.plusSeconds(60);
         NodePresenceTracker restarted = new NodePresenceTracker(clock);
         assertEquals(NodePresenceTracker.Status.SUSPECT, restarted.status(NODE));
 
-        restarted.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> presence.onGossip("m2", datagram)));
-        presence.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> restarted.onGossip("m1", datagram)));
+        restarted.gossip(
+                new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> presence.onGossip("m2", datagram)));
+        presence.gossip(
+                new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> restarted.onGossip("m1", datagram)));
 
         NodePresenceTracker.LastHeartbeat lastHeartbeat = restarted.last(NODE).orElseThrow();
         assertEquals(last, lastHeartbeat.at());
@@ -145,7 +149,8 @@ class NodePresenceTrackerTest {
         NodePresenceTracker other = new NodePresenceTracker(clock);
         Instant start = now;
         presence.recordHeartbeat(NODE, heartbeat(1));
-        presence.gossip(new DatagramCapturingLog(new InProcessLog(), datagram -> other.onGossip("m1", datagram)));
+        presence.gossip(
+                new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> other.onGossip("m1", datagram)));
         now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
         other.recordHeartbeat(NODE, heartbeat(1));
         assertEquals(start, other.last(NODE).orElseThrow().since());

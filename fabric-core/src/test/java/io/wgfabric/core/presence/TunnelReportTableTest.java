@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.TunnelReport;
-import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Instant;
@@ -112,7 +112,7 @@ class TunnelReportTableTest {
         NodePresenceTracker sender = new NodePresenceTracker(() -> now);
         NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3_600));
         List<byte[]> sent = new ArrayList<>();
-        ReplicatedLog log = new DatagramCapturingLog(new InProcessLog(), sent::add);
+        ReplicatedLog log = new DatagramCapturingLog(new InMemoryReplicatedLog(), sent::add);
         sender.recordHeartbeat(TWO, heartbeat());
         sender.recordHeartbeat(ONE, heartbeat(TunnelReport.direct(TWO, 7L), TunnelReport.direct(NodeId.of(77), 7L)));
         now = now.plusSeconds(2);
@@ -137,7 +137,7 @@ class TunnelReportTableTest {
         LongStream.range(1_000, 2_000)
                 .forEach(number -> sender.recordHeartbeat(NodeId.of(number), heartbeat(maxReports)));
         List<byte[]> sent = new ArrayList<>();
-        sender.gossip(new DatagramCapturingLog(new InProcessLog(), sent::add));
+        sender.gossip(new DatagramCapturingLog(new InMemoryReplicatedLog(), sent::add));
 
         assertTrue(sent.stream().allMatch(datagram -> datagram.length <= ReplicatedLog.MAX_DATAGRAM_BYTES));
         assertEquals(2, sent.stream().filter(datagram -> datagram[0] == '{').count());

@@ -23,7 +23,7 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.CodecException;
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import java.nio.charset.StandardCharsets;
@@ -159,7 +159,7 @@ class FeatureLevelTest {
 
     @Test
     void outdatedReplicaHaltsWhenLevelIsRaised() {
-        InProcessLog log = new InProcessLog();
+        InMemoryReplicatedLog log = new InMemoryReplicatedLog();
         try (ReplicatedFabric fabric = ReplicatedFabric.open(log, () -> TestStateMachine.START, 1)) {
             submit(fabric, "first", bootstrap());
             // An outdated replica may dry-run the command against its own state, but must not apply it.
@@ -195,7 +195,7 @@ class FeatureLevelTest {
 
     @Test
     void unknownCommandHaltsReplicaAndReportsItsTag() {
-        InProcessLog log = new InProcessLog();
+        InMemoryReplicatedLog log = new InMemoryReplicatedLog();
         try (ReplicatedFabric fabric = ReplicatedFabric.open(log, () -> TestStateMachine.START)) {
             submit(fabric, "first", bootstrap());
             byte[] known = StateCodec.encode(new CommandEnvelope(

@@ -55,7 +55,7 @@ final class NettyTransport implements AutoCloseable {
          *
          * @param dialTarget the address that was dialed, or null for an inbound channel
          */
-        PeerConnection create(Channel channel, PeerAddressResolver.@Nullable DialTarget dialTarget);
+        RaftMemberConnection create(Channel channel, RaftMemberAddressResolver.@Nullable DialTarget dialTarget);
     }
 
     private final TransportConfig config;
@@ -97,7 +97,7 @@ final class NettyTransport implements AutoCloseable {
         }
     }
 
-    ChannelFuture dial(PeerAddressResolver.DialTarget target) {
+    ChannelFuture dial(RaftMemberAddressResolver.DialTarget target) {
         return new Bootstrap()
                 .group(eventLoop)
                 .channel(NioSocketChannel.class)
@@ -106,7 +106,7 @@ final class NettyTransport implements AutoCloseable {
                 .connect(target.address);
     }
 
-    private ChannelInitializer<Channel> initializer(PeerAddressResolver.@Nullable DialTarget dialTarget) {
+    private ChannelInitializer<Channel> initializer(RaftMemberAddressResolver.@Nullable DialTarget dialTarget) {
         return new ChannelInitializer<>() {
             @Override
             protected void initChannel(Channel channel) {
@@ -115,7 +115,7 @@ final class NettyTransport implements AutoCloseable {
                 channel.config()
                         .setWriteBufferWaterMark(WRITE_WATER_MARK)
                         .setAllocator(UnpooledByteBufAllocator.DEFAULT);
-                PeerConnection connection = connectionFactory.create(channel, dialTarget);
+                RaftMemberConnection connection = connectionFactory.create(channel, dialTarget);
                 ChannelPipeline pipeline = channel.pipeline().addLast(connection.activityHandler());
                 SSLContext tls = config.tls();
                 if (tls != null) {

@@ -55,14 +55,14 @@ public final class RaftConnectionManager implements AutoCloseable {
     }
 
     private final TransportConfig config;
-    private final PeerAuthorizer authorizer;
+    private final RaftMemberAuthorizer authorizer;
     private final LongSupplier keepaliveTimeout;
     private final Listener listener;
-    private final PeerAddressResolver resolver;
+    private final RaftMemberAddressResolver resolver;
     private final NettyTransport transport;
     private final ScheduledExecutorService resolverExecutor;
-    private final Map<String, PeerConnection> established = new ConcurrentHashMap<>();
-    private final Set<PeerConnection> pendingHandshakes = new LinkedHashSet<>();
+    private final Map<String, RaftMemberConnection> established = new ConcurrentHashMap<>();
+    private final Set<RaftMemberConnection> pendingHandshakes = new LinkedHashSet<>();
     private volatile RaftMemberHandshake localHandshake;
     private final CompletableFuture<@Nullable Void> initialDiscovery = new CompletableFuture<>();
     private volatile boolean closed;
@@ -78,7 +78,7 @@ public final class RaftConnectionManager implements AutoCloseable {
     public RaftConnectionManager(
             TransportConfig config,
             RaftMemberHandshake handshake,
-            PeerAuthorizer authorizer,
+            RaftMemberAuthorizer authorizer,
             LongSupplier keepaliveTimeout,
             Listener listener) {
         this.config = config;
@@ -86,7 +86,7 @@ public final class RaftConnectionManager implements AutoCloseable {
         this.authorizer = authorizer;
         this.keepaliveTimeout = keepaliveTimeout;
         this.listener = listener;
-        this.resolver = new PeerAddressResolver(config.members());
+        this.resolver = new RaftMemberAddressResolver(config.members());
         this.transport = new NettyTransport(config, handshake.member(), this::onOpened);
         this.resolverExecutor = Executors.newSingleThreadScheduledExecutor(
                 new DefaultThreadFactory("fabric-resolver-" + handshake.member(), true));
@@ -105,8 +105,8 @@ public final class RaftConnectionManager implements AutoCloseable {
         transport.schedulePeriodic(TICK_MILLIS, this::safeTick);
     }
 
-    private PeerConnection onOpened(Channel channel, PeerAddressResolver.@Nullable DialTarget dialTarget) {
-        PeerConnection connection = new PeerConnection(this, channel, dialTarget, now());
+    private RaftMemberConnection onOpened(Channel channel, RaftMemberAddressResolver.@Nullable DialTarget dialTarget) {
+        RaftMemberConnection connection = new RaftMemberConnection(this, channel, dialTarget, now());
         pendingHandshakes.add(connection);
         channel.closeFuture().addListener(future -> onClosed(connection));
         if (dialTarget == null
@@ -124,9 +124,9 @@ public final class RaftConnectionManager implements AutoCloseable {
      * most.
      */
     private void evictExcessHandshake() {
-        Map<String, List<PeerConnection>> byHost = pendingHandshakes.stream()
+        Map<String, List<RaftMemberConnection>> byHost = pendingHandshakes.stream()
                 .filter(pending -> pending.dialTarget() == null)
-                .collect(Collectors.groupingBy(PeerConnection::host, LinkedHashMap::new, Collectors.toList()));
+                .collect(Collectors.groupingBy(RaftMemberConnection::host, LinkedHashMap::new, Collectors.toList()));
         if (byHost.values().stream().mapToInt(List::size).sum() > MAX_PENDING_HANDSHAKES) {
             byHost.values().stream()
                     .max(Comparator.comparingInt(List::size))
@@ -152,7 +152,7 @@ public final class RaftConnectionManager implements AutoCloseable {
         long pauseMillis = now - lastTick - 2 * TICK_MILLIS;
         lastTick = now;
         long timeoutMillis = keepaliveTimeout.getAsLong();
-        for (PeerConnection connection : established.values()) {
+        for (RaftMemberConnection connection : established.values()) {
             if (pauseMillis > 0) {
                 connection.excludePause(pauseMillis);
             }
@@ -162,7 +162,7 @@ public final class RaftConnectionManager implements AutoCloseable {
                 connection.abort();
             }
         }
-        for (PeerConnection pending : List.copyOf(pendingHandshakes)) {
+        for (RaftMemberConnection pending : List.copyOf(pendingHandshakes)) {
             if (now - pending.createdAt() > HANDSHAKE_TIMEOUT_MILLIS) {
                 pending.abort();
             }
@@ -170,7 +170,7 @@ public final class RaftConnectionManager implements AutoCloseable {
         if (!initialDiscovery.isDone() && resolver.allMatch(target -> target.responded || isConnected(target))) {
             initialDiscovery.complete(null);
         }
-        for (PeerAddressResolver.DialTarget target : resolver.targets()) {
+        for (RaftMemberAddressResolver.DialTarget target : resolver.targets()) {
             if (!target.dialing && now >= target.nextDialAt && !isConnected(target)) {
                 dial(target);
             }
@@ -178,7 +178,7 @@ public final class RaftConnectionManager implements AutoCloseable {
     }
 
     /** Returns whether the member at this address is connected or is the local member. */
-    private boolean isConnected(PeerAddressResolver.DialTarget target) {
+    private boolean isConnected(RaftMemberAddressResolver.DialTarget target) {
         String member = target.member;
         return member != null
                 ? isConnected(member)
@@ -190,7 +190,7 @@ public final class RaftConnectionManager implements AutoCloseable {
     }
 
     private boolean hasConnectionTo(InetSocketAddress address) {
-        for (PeerConnection connection : established.values()) {
+        for (RaftMemberConnection connection : established.values()) {
             RaftMemberHandshake remote = connection.handshake();
             if (remote != null && remote.listensOn(address)) {
                 return true;
@@ -199,7 +199,7 @@ public final class RaftConnectionManager implements AutoCloseable {
         return false;
     }
 
-    private void dial(PeerAddressResolver.DialTarget target) {
+    private void dial(RaftMemberAddressResolver.DialTarget target) {
         target.dialing = true;
         transport.dial(target).addListener(future -> {
             if (!future.isSuccess()) {
@@ -216,13 +216,13 @@ public final class RaftConnectionManager implements AutoCloseable {
         return localHandshake;
     }
 
-    private Optional<String> authenticatedMember(PeerConnection connection) {
+    private Optional<String> authenticatedMember(RaftMemberConnection connection) {
         X509Certificate[] chain = connection.peerCertificates();
         return chain == null ? Optional.empty() : config.memberIdExtractor().apply(chain);
     }
 
     /** Returns whether the peer's certificate identifies a member that may replicate. Rechecked on every tick. */
-    boolean isAuthorized(PeerConnection connection) {
+    boolean isAuthorized(RaftMemberConnection connection) {
         if (config.tls() == null) {
             return true;
         }
@@ -244,14 +244,15 @@ public final class RaftConnectionManager implements AutoCloseable {
     /**
      * Accepts or rejects a connection after its handshake. Of two duplicate connections, both ends keep the same one.
      */
-    void onHandshake(PeerConnection connection, RaftMemberHandshake remote) {
+    void onHandshake(RaftMemberConnection connection, RaftMemberHandshake remote) {
         RaftMemberHandshake local = localHandshake;
         String member = remote.member();
-        PeerAddressResolver.DialTarget target = connection.dialTarget();
+        RaftMemberAddressResolver.DialTarget target = connection.dialTarget();
         if (!remote.group().equals(local.group())) {
             LOG.log(
                     System.Logger.Level.DEBUG,
-                    "Rejecting {0}: it belongs to a different cluster or epoch ({1})",
+                    "Rejecting connection {0}: the remote member belongs to a different"
+                            + " cluster, or to a different restore of this cluster ({1})",
                     connection,
                     remote.group());
             connection.closeGracefully();
@@ -294,12 +295,14 @@ public final class RaftConnectionManager implements AutoCloseable {
     }
 
     private void register(
-            PeerConnection connection, RaftMemberHandshake remote, PeerAddressResolver.@Nullable DialTarget target) {
+            RaftMemberConnection connection,
+            RaftMemberHandshake remote,
+            RaftMemberAddressResolver.@Nullable DialTarget target) {
         String member = remote.member();
         if (target != null) {
             target.onConnected(member);
         }
-        PeerConnection existing = established.get(member);
+        RaftMemberConnection existing = established.get(member);
         if (existing != null && !replaces(connection, remote, existing)) {
             connection.closeGracefully();
             return;
@@ -318,7 +321,8 @@ public final class RaftConnectionManager implements AutoCloseable {
      * Returns whether a new connection should replace the existing one. It does if the member has restarted or if the
      * same side dialed both; otherwise the connection dialed by the lower member ID wins.
      */
-    private boolean replaces(PeerConnection connection, RaftMemberHandshake remote, PeerConnection existing) {
+    private boolean replaces(
+            RaftMemberConnection connection, RaftMemberHandshake remote, RaftMemberConnection existing) {
         RaftMemberHandshake existingHandshake = existing.handshake();
         boolean outbound = connection.dialTarget() != null;
         boolean sameDirection = outbound == (existing.dialTarget() != null);
@@ -332,7 +336,7 @@ public final class RaftConnectionManager implements AutoCloseable {
     private byte[] encodeAddresses() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
-            for (PeerConnection connection : established.values()) {
+            for (RaftMemberConnection connection : established.values()) {
                 RaftMemberHandshake handshake = connection.handshake();
                 if (handshake != null) {
                     out.writeUTF(handshake.member());
@@ -363,7 +367,7 @@ public final class RaftConnectionManager implements AutoCloseable {
         }
     }
 
-    void onFrame(PeerConnection connection, String member, FrameType type, byte[] payload) throws IOException {
+    void onFrame(RaftMemberConnection connection, String member, FrameType type, byte[] payload) throws IOException {
         if (established.get(member) != connection) {
             return; // a duplicate connection that is being closed
         }
@@ -374,11 +378,11 @@ public final class RaftConnectionManager implements AutoCloseable {
         }
     }
 
-    void onKeepaliveTimeout(PeerConnection connection) {
+    void onKeepaliveTimeout(RaftMemberConnection connection) {
         LOG.log(System.Logger.Level.INFO, "Member {0}: {1} is not responding; reconnecting", self(), connection);
     }
 
-    void onError(PeerConnection connection, Throwable cause) {
+    void onError(RaftMemberConnection connection, Throwable cause) {
         LOG.log(System.Logger.Level.DEBUG, "{0}: {1}: {2}", self(), connection, cause.toString());
     }
 
@@ -386,9 +390,9 @@ public final class RaftConnectionManager implements AutoCloseable {
         return localHandshake.member();
     }
 
-    void onClosed(PeerConnection connection) {
+    void onClosed(RaftMemberConnection connection) {
         pendingHandshakes.remove(connection);
-        PeerAddressResolver.DialTarget target = connection.dialTarget();
+        RaftMemberAddressResolver.DialTarget target = connection.dialTarget();
         RaftMemberHandshake remote = connection.handshake();
         boolean wasEstablished = remote != null && established.remove(remote.member(), connection);
         if (target != null && connection.wasOpen()) {
@@ -408,7 +412,7 @@ public final class RaftConnectionManager implements AutoCloseable {
      * unreachable.
      */
     public boolean send(String member, FrameType type, byte[] payload) {
-        PeerConnection connection = established.get(member);
+        RaftMemberConnection connection = established.get(member);
         return connection != null && connection.send(type, payload);
     }
 
@@ -428,7 +432,7 @@ public final class RaftConnectionManager implements AutoCloseable {
 
     /** Returns a member's handshake, or null if the member is not connected. */
     public @Nullable RaftMemberHandshake handshakeOf(String member) {
-        PeerConnection connection = established.get(member);
+        RaftMemberConnection connection = established.get(member);
         return connection == null ? null : connection.handshake();
     }
 

@@ -105,8 +105,8 @@ public final class RaftCore {
         this.deliveredIndex = snapshot.index();
         this.commitIndex = Math.max(snapshot.index(), Math.min(state.commitIndex(), persistedIndex));
         if (log.baseIndex() > snapshot.index() || persistedIndex < snapshot.index()) {
-            throw new IllegalStateException("log range " + log.baseIndex() + ".." + persistedIndex
-                    + " does not include snapshot index " + snapshot.index());
+            throw new IllegalStateException("cannot start Raft: the stored log covers indexes " + log.baseIndex() + ".."
+                    + persistedIndex + ", which do not include snapshot index " + snapshot.index());
         }
         // Section 4.1: use the latest configuration in the log, or else the snapshot's. Only stored data counts.
         configurations.put(snapshot.index(), snapshot.configuration());

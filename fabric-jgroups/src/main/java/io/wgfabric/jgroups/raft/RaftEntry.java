@@ -45,7 +45,7 @@ public record RaftEntry(long index, long term, Kind kind, long origin, long requ
                     return kind;
                 }
             }
-            throw new IllegalArgumentException("unknown entry kind " + code);
+            throw new IllegalArgumentException("unknown Raft log entry kind " + code);
         }
     }
 

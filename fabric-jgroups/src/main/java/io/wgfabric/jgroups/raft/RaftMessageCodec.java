@@ -119,7 +119,7 @@ public final class RaftMessageCodec {
     public static RaftMessage decode(ByteBuffer in) {
         int version = in.get();
         if (version != VERSION) {
-            throw new IllegalArgumentException("unsupported message version " + version);
+            throw new IllegalArgumentException("unsupported Raft message version " + version);
         }
         byte type = in.get();
         long term = in.getLong();
@@ -132,7 +132,7 @@ public final class RaftMessageCodec {
             case SNAPSHOT_RESPONSE -> new SnapshotResponse(term, in.getLong(), in.getLong(), in.getLong());
             case TIMEOUT_NOW -> new TimeoutNow(term);
             case READMIT -> new ReadmitRequest(term, in.getLong());
-            default -> throw new IllegalArgumentException("unknown message type " + type);
+            default -> throw new IllegalArgumentException("unknown Raft message type " + type);
         };
     }
 
@@ -169,7 +169,7 @@ public final class RaftMessageCodec {
     private static byte[] readBytes(ByteBuffer in) {
         int length = in.getInt();
         if (length < 0 || length > in.remaining()) {
-            throw new IllegalArgumentException("invalid field length " + length + " in message");
+            throw new IllegalArgumentException("invalid field length " + length + " in a Raft message");
         }
         byte[] bytes = new byte[length];
         in.get(bytes);

@@ -33,7 +33,8 @@ public record RaftSettings(
             throw new IllegalArgumentException("election timeout must be at least three heartbeat intervals");
         }
         if (electionDoublings < 0 || electionDoublings > 10) {
-            throw new IllegalArgumentException("electionDoublings must be between 0 and 10");
+            throw new IllegalArgumentException(
+                    "electionDoublings (how many times the election timeout may double) must be between 0 and 10");
         }
     }
 

@@ -96,7 +96,8 @@ public final class VoterConfiguration {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         int version = in.get();
         if (version != VERSION) {
-            throw new IllegalArgumentException("unsupported configuration version " + version);
+            throw new IllegalArgumentException(
+                    "unsupported format version " + version + " of the Raft voter configuration");
         }
         int count = in.get();
         TreeSet<String> voters = new TreeSet<>();

@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +31,7 @@ public final class FabricRaftProtocol extends RAFT {
 
     /** The operations to which RAFT's public methods delegate. */
     public interface Backend {
-        LogStatus status();
+        RaftMemberStatus status();
 
         long lastAppended();
 

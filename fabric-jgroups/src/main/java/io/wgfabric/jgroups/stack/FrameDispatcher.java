@@ -2,7 +2,7 @@ package io.wgfabric.jgroups.stack;
 
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.jgroups.net.FrameType;
-import io.wgfabric.jgroups.net.PeerAuthorizer;
+import io.wgfabric.jgroups.net.RaftMemberAuthorizer;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -13,7 +13,7 @@ final class FrameDispatcher {
     private static final System.Logger LOG = System.getLogger(FrameDispatcher.class.getName());
 
     private final JGroupsTransport transport;
-    private final PeerAuthorizer authorizer;
+    private final RaftMemberAuthorizer authorizer;
     private final RaftMailbox mailbox;
     private final RaftProposalTracker proposals;
     private final RaftExecutors executors;
@@ -22,7 +22,7 @@ final class FrameDispatcher {
 
     FrameDispatcher(
             JGroupsTransport transport,
-            PeerAuthorizer authorizer,
+            RaftMemberAuthorizer authorizer,
             RaftMailbox mailbox,
             RaftProposalTracker proposals,
             RaftExecutors executors,

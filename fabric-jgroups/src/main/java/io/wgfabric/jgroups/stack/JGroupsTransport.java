@@ -1,7 +1,7 @@
 package io.wgfabric.jgroups.stack;
 
 import io.wgfabric.jgroups.net.FrameType;
-import io.wgfabric.jgroups.net.PeerAuthorizer;
+import io.wgfabric.jgroups.net.RaftMemberAuthorizer;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -37,11 +37,11 @@ public final class JGroupsTransport extends TP {
 
     private final MemberAddress self;
     private final Sender sender;
-    private final PeerAuthorizer authorizer;
+    private final RaftMemberAuthorizer authorizer;
     /** Processes JGroups messages on a separate thread, so that they cannot delay other traffic. */
     private final ThreadPoolExecutor receiveExecutor;
 
-    JGroupsTransport(String self, Sender sender, PeerAuthorizer authorizer) {
+    JGroupsTransport(String self, Sender sender, RaftMemberAuthorizer authorizer) {
         this.self = new MemberAddress(self);
         this.sender = sender;
         this.authorizer = authorizer;

@@ -1,7 +1,7 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.core.log.LogException;
-import io.wgfabric.core.log.LogException.Outcome;
+import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
 import io.wgfabric.jgroups.raft.RaftEvent;
@@ -62,11 +62,11 @@ final class LeaderQueryTracker {
     /**
      * Registers a query and sends it to the leader.
      *
-     * @throws LogException if too many queries are pending
+     * @throws ReplicatedLogException if too many queries are pending
      */
     PendingLeaderQuery submit(PendingLeaderQuery.Kind kind, String member, Duration timeout) {
         if (pending.size() >= maxPending) {
-            throw new LogException(
+            throw new ReplicatedLogException(
                     Outcome.NOT_APPLIED, "too many pending reads (limit " + maxPending + "); retry later");
         }
         long now = nanoClock.getAsLong();
@@ -135,7 +135,7 @@ final class LeaderQueryTracker {
             query.index = response.index();
             completeIfApplied(query);
         } else if (reason == RejectReason.LAST_VOTER) {
-            fail(query, new LogException(Outcome.NOT_APPLIED, "cannot remove the last voter"));
+            fail(query, new ReplicatedLogException(Outcome.NOT_APPLIED, "cannot remove the last voter"));
         } else {
             query.lastRejection = reason.name();
             query.nextAttemptNanos = Math.min(query.nextAttemptNanos, nanoClock.getAsLong() + RETRY_NANOS);
@@ -183,14 +183,14 @@ final class LeaderQueryTracker {
                 : "membership change did not complete";
         fail(
                 query,
-                new LogException(
+                new ReplicatedLogException(
                         query.hasNoEffect() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN,
                         failure + " within the timeout"
                                 + (lastRejection == null ? "" : "; last rejection: " + lastRejection)));
     }
 
     /** Fails the pending reads, and the membership changes that were never sent to a leader. */
-    void rejectIfNoEffect(LogException cause) {
+    void rejectIfNoEffect(ReplicatedLogException cause) {
         for (PendingLeaderQuery query : pending.values()) {
             if (query.index < 0 && query.hasNoEffect()) {
                 fail(query, cause);
@@ -199,11 +199,11 @@ final class LeaderQueryTracker {
     }
 
     /** Fails all pending queries. */
-    void stop(Supplier<LogException> cause) {
+    void stop(Supplier<ReplicatedLogException> cause) {
         pending.values().forEach(query -> fail(query, cause.get()));
     }
 
-    void fail(PendingLeaderQuery query, LogException cause) {
+    void fail(PendingLeaderQuery query, ReplicatedLogException cause) {
         if (pending.remove(query.requestId) != null) {
             callbackExecutor.execute(() -> query.future.completeExceptionally(cause));
         }

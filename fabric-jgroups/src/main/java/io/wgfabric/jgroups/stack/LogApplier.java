@@ -192,7 +192,10 @@ public final class LogApplier implements Runnable {
         if (entry.kind() == RaftEntry.Kind.COMMAND) {
             byte[] result = replica.apply(entry.index(), entry.data());
             appliedIndex = entry.index();
-            proposals.onApplied(entry, Objects.requireNonNull(result, "replica returned null for a command"));
+            proposals.onApplied(
+                    entry,
+                    Objects.requireNonNull(
+                            result, "the state machine returned null instead of a result for a committed command"));
         } else if (entry.kind() == RaftEntry.Kind.CONFIGURATION) {
             configuration = VoterConfiguration.decode(entry.data());
         }

@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -8,7 +8,7 @@ import java.util.TreeSet;
 final class NoLeaderMessageBuilder {
     private NoLeaderMessageBuilder() {}
 
-    static String of(LogStatus status) {
+    static String of(RaftMemberStatus status) {
         int voters = status.voters().size();
         if (voters == 0) {
             return "this manager has not received the Raft log yet and has no"

@@ -1,9 +1,9 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.core.log.LogException;
-import io.wgfabric.core.log.LogException.Outcome;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.Replica;
+import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftEvent;
 import io.wgfabric.jgroups.raft.RaftSettings;
@@ -115,22 +115,24 @@ final class RaftEngine {
     CompletableFuture<Void> snapshot() {
         LogApplier logApplier = applier;
         if (logApplier == null || halted) {
-            return CompletableFuture.failedFuture(new LogException(Outcome.NOT_APPLIED, "this member is not running"));
+            return CompletableFuture.failedFuture(
+                    new ReplicatedLogException(Outcome.NOT_APPLIED, "this member is not running"));
         }
         return logApplier.submitSnapshot();
     }
 
-    LogStatus status(Supplier<Set<String>> connected) {
+    RaftMemberStatus status(Supplier<Set<String>> connected) {
         RaftLoop raftLoop = loop;
         LogApplier logApplier = applier;
         if (raftLoop == null || logApplier == null) {
-            return new LogStatus(self, LogStatus.Role.LEARNER, null, 0, 0, 0, new TreeSet<>(), connected.get());
+            return new RaftMemberStatus(
+                    self, RaftMemberStatus.Role.LEARNER, null, 0, 0, 0, new TreeSet<>(), connected.get());
         }
         RaftLoop.PublishedState state = raftLoop.publishedState();
         boolean stopped = halted;
-        return new LogStatus(
+        return new RaftMemberStatus(
                 self,
-                stopped ? LogStatus.Role.HALTED : state.roleOf(self),
+                stopped ? RaftMemberStatus.Role.HALTED : state.roleOf(self),
                 stopped ? null : state.leader(),
                 state.term(),
                 state.commitIndex(),

@@ -105,7 +105,7 @@ public sealed interface RaftFrame {
                 return kind;
             }
         }
-        throw new IllegalArgumentException("unknown query kind " + code);
+        throw new IllegalArgumentException("unknown query kind " + code + " in a Raft frame from another member");
     }
 
     private static @Nullable RejectReason rejectReasonOf(long code) {

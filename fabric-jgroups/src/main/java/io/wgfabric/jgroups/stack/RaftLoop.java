@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
@@ -40,11 +40,12 @@ final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
             VoterConfiguration configuration,
             long electionMillis) {
 
-        LogStatus.Role roleOf(String self) {
+        RaftMemberStatus.Role roleOf(String self) {
             return switch (role) {
-                case LEADER -> LogStatus.Role.LEADER;
-                case PRE_CANDIDATE, CANDIDATE -> LogStatus.Role.CANDIDATE;
-                case FOLLOWER -> configuration.contains(self) ? LogStatus.Role.FOLLOWER : LogStatus.Role.LEARNER;
+                case LEADER -> RaftMemberStatus.Role.LEADER;
+                case PRE_CANDIDATE, CANDIDATE -> RaftMemberStatus.Role.CANDIDATE;
+                case FOLLOWER ->
+                    configuration.contains(self) ? RaftMemberStatus.Role.FOLLOWER : RaftMemberStatus.Role.LEARNER;
             };
         }
 

@@ -1,14 +1,14 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.core.log.LogException;
-import io.wgfabric.core.log.LogException.Outcome;
 import io.wgfabric.core.log.LogMetricsListener;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
+import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.jgroups.net.FrameType;
-import io.wgfabric.jgroups.net.PeerAuthorizer;
 import io.wgfabric.jgroups.net.RaftConnectionManager;
+import io.wgfabric.jgroups.net.RaftMemberAuthorizer;
 import io.wgfabric.jgroups.net.TransportConfig;
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftSettings;
@@ -46,7 +46,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
     private final RaftExecutors executors;
     private final RaftStorage storage;
     private final RaftEngine engine;
-    private final PeerAuthorizer authorizer;
+    private final RaftMemberAuthorizer authorizer;
     private final RaftConnectionManager connections;
     private final JGroupsTransport transport;
     private final FabricRaftProtocol raft;
@@ -83,7 +83,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         this.executors = new RaftExecutors(self);
         this.storage = new RaftStorage(cluster, self, directory);
         this.engine = new RaftEngine(self, settings, snapshotPolicy, mailbox, executors, this::halt);
-        this.authorizer = new PeerAuthorizer(memberFilter, engine::configuration);
+        this.authorizer = new RaftMemberAuthorizer(memberFilter, engine::configuration);
         long incarnation = new SecureRandom().nextLong() | 1; // never 0, which means no origin
         this.connections = new RaftConnectionManager(
                 transportConfig,
@@ -92,7 +92,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
                 engine::keepaliveTimeoutMillis,
                 this);
         this.transport = new JGroupsTransport(self, connections::send, authorizer);
-        this.raft = new FabricRaftProtocol(self, new RaftProtocolAdapter(this, engine));
+        this.raft = new FabricRaftProtocol(self, new JGroupsRaftApiAdapter(this, engine));
         this.proposals = new RaftProposalTracker(
                 self,
                 incarnation,
@@ -123,7 +123,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
             try {
                 result = JGroupsStack.createChannel(self, transport, connections::connected, raft);
             } catch (Exception e) {
-                throw new LogException(
+                throw new ReplicatedLogException(
                         Outcome.NOT_APPLIED,
                         "member " + self + " cannot create its JGroups channel: " + e.getMessage(),
                         e);
@@ -146,9 +146,10 @@ public final class RaftNode implements RaftConnectionManager.Listener {
             channel().connect(group);
         } catch (Exception e) {
             releaseResources();
-            throw e instanceof LogException logException
+            throw e instanceof ReplicatedLogException logException
                     ? logException
-                    : new LogException(Outcome.NOT_APPLIED, "member " + self + " cannot start: " + e.getMessage(), e);
+                    : new ReplicatedLogException(
+                            Outcome.NOT_APPLIED, "member " + self + " cannot start: " + e.getMessage(), e);
         }
         executors.startTicking(TIMER_MILLIS, this::tick);
     }
@@ -210,7 +211,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
 
     public CompletableFuture<byte[]> append(byte[] command, Duration timeout) {
         if (command.length > ReplicatedLog.MAX_COMMAND_BYTES) {
-            return CompletableFuture.failedFuture(new LogException(
+            return CompletableFuture.failedFuture(new ReplicatedLogException(
                     Outcome.NOT_APPLIED,
                     "command is too large: " + command.length + " bytes; must be at most "
                             + ReplicatedLog.MAX_COMMAND_BYTES));
@@ -249,7 +250,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         return engine.snapshot();
     }
 
-    public LogStatus status() {
+    public RaftMemberStatus status() {
         return engine.status(connections::connected);
     }
 
@@ -286,7 +287,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         engine.transferLeadership();
         boolean wasRunning = engine.markHalted();
         engine.stop();
-        proposals.stop(new LogException(Outcome.UNKNOWN, "member " + self + " was closed"));
+        proposals.stop(new ReplicatedLogException(Outcome.UNKNOWN, "member " + self + " was closed"));
         releaseResources();
         if (wasRunning) {
             executors.notifyListeners();

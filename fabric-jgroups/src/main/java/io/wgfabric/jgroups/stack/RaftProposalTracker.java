@@ -1,7 +1,7 @@
 package io.wgfabric.jgroups.stack;
 
-import io.wgfabric.core.log.LogException;
-import io.wgfabric.core.log.LogException.Outcome;
+import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.RaftEvent;
@@ -139,16 +139,16 @@ public final class RaftProposalTracker {
             return CompletableFuture.failedFuture(stoppedException(Outcome.NOT_APPLIED));
         }
         if (isQuorumLost()) {
-            return CompletableFuture.failedFuture(LogException.noQuorum(noLeaderMessage.get()));
+            return CompletableFuture.failedFuture(ReplicatedLogException.noQuorum(noLeaderMessage.get()));
         }
         if (pending.size() >= maxPending) {
-            return CompletableFuture.failedFuture(new LogException(
+            return CompletableFuture.failedFuture(new ReplicatedLogException(
                     Outcome.NOT_APPLIED, "too many pending commands (limit " + maxPending + "); retry later"));
         }
         if (pendingBytes.addAndGet(command.length) > MAX_PENDING_BYTES) {
             pendingBytes.addAndGet(-command.length);
-            return CompletableFuture.failedFuture(
-                    new LogException(Outcome.NOT_APPLIED, "pending commands exceed the total size limit; retry later"));
+            return CompletableFuture.failedFuture(new ReplicatedLogException(
+                    Outcome.NOT_APPLIED, "pending commands exceed the total size limit; retry later"));
         }
         long requestId = requestIds.incrementAndGet();
         PendingProposal proposal = new PendingProposal(command, nanoClock.getAsLong() + timeout.toNanos());
@@ -214,12 +214,12 @@ public final class RaftProposalTracker {
             return CompletableFuture.failedFuture(stoppedException(Outcome.NOT_APPLIED));
         }
         if (isQuorumLost()) {
-            return CompletableFuture.failedFuture(LogException.noQuorum(noLeaderMessage.get()));
+            return CompletableFuture.failedFuture(ReplicatedLogException.noQuorum(noLeaderMessage.get()));
         }
         PendingLeaderQuery query;
         try {
             query = queries.submit(kind, member, timeout);
-        } catch (LogException e) {
+        } catch (ReplicatedLogException e) {
             return CompletableFuture.failedFuture(e);
         }
         if (stopCause != null) {
@@ -327,10 +327,10 @@ public final class RaftProposalTracker {
             if (outcomeUnknown && remove(requestId) != null) {
                 fail(
                         proposal.future,
-                        new LogException(
+                        new ReplicatedLogException(
                                 Outcome.UNKNOWN,
-                                "this member caught up from a snapshot that may include"
-                                        + " the command; retry with the same request ID"));
+                                "cannot tell whether the command was committed, because this member"
+                                        + " caught up from a snapshot; retry with the same request ID"));
             }
         });
         onAppliedUpTo(meta.index());
@@ -375,7 +375,7 @@ public final class RaftProposalTracker {
     }
 
     private void rejectUnsent() {
-        LogException cause = LogException.noQuorum(noLeaderMessage.get());
+        ReplicatedLogException cause = ReplicatedLogException.noQuorum(noLeaderMessage.get());
         pending.forEach((requestId, proposal) -> {
             boolean unsent;
             synchronized (proposal) {
@@ -399,8 +399,8 @@ public final class RaftProposalTracker {
             fail(
                     proposal.future,
                     sent
-                            ? new LogException(Outcome.UNKNOWN, "commit was not confirmed within the timeout")
-                            : new LogException(
+                            ? new ReplicatedLogException(Outcome.UNKNOWN, "commit was not confirmed within the timeout")
+                            : new ReplicatedLogException(
                                     Outcome.NOT_APPLIED, "no leader accepted the command within the timeout"));
         }
     }
@@ -424,13 +424,13 @@ public final class RaftProposalTracker {
         queries.stop(() -> stoppedException(Outcome.UNKNOWN));
     }
 
-    private LogException stoppedException(Outcome outcome) {
+    private ReplicatedLogException stoppedException(Outcome outcome) {
         Throwable cause = stopCause;
-        return new LogException(
+        return new ReplicatedLogException(
                 outcome, "this member has stopped: " + (cause == null ? "" : cause.getMessage()), cause);
     }
 
-    private void fail(CompletableFuture<?> future, LogException cause) {
+    private void fail(CompletableFuture<?> future, ReplicatedLogException cause) {
         callbackExecutor.execute(() -> future.completeExceptionally(cause));
     }
 }

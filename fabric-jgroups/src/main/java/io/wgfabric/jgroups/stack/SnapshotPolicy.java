@@ -12,8 +12,8 @@ import java.time.Duration;
 public record SnapshotPolicy(long entries, long bytes, long retainedEntries) {
     public SnapshotPolicy {
         if (entries < 1 || bytes < 1 || retainedEntries < 0) {
-            throw new IllegalArgumentException(
-                    "snapshot thresholds must be at least 1, and retained entries must not be negative");
+            throw new IllegalArgumentException("invalid snapshot policy: 'entries' and 'bytes' must be at"
+                    + " least 1, and 'retainedEntries' must not be negative");
         }
     }
 

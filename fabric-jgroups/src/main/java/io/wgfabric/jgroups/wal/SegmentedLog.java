@@ -154,7 +154,7 @@ final class SegmentedLog implements Closeable {
                 baseTerm = term;
                 commitIndex = Math.min(commitIndex, index);
             } else if (index > lastIndex() || termAt(index) != term) {
-                problem = "segment does not continue the previous segment";
+                problem = "this log segment does not continue from the last index and term of the previous segment";
             } else {
                 dropFrom(index + 1);
             }
@@ -240,7 +240,8 @@ final class SegmentedLog implements Closeable {
             return;
         }
         if (index <= baseIndex) {
-            throw fail(new IOException("cannot truncate at index " + index + ": already compacted"));
+            throw fail(new IOException("cannot truncate the Raft log at index " + index
+                    + ": that entry was already compacted into a snapshot"));
         }
         if (index <= segments.get(segments.size() - 1).baseIndex()) {
             startSegment(index - 1, termAt(index - 1), false);

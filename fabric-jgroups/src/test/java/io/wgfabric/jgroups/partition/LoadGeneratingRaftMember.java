@@ -1,6 +1,6 @@
 package io.wgfabric.jgroups.partition;
 
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.jgroups.TestCertificateAuthority;
@@ -121,7 +121,7 @@ final class LoadGeneratingRaftMember {
     }
 
     private String statusLine() {
-        LogStatus status = log.status();
+        RaftMemberStatus status = log.status();
         View view = log.channel().getView();
         String coordinator = view == null ? "-" : Utils.extractRaftId(view.getCoord());
         return String.join(

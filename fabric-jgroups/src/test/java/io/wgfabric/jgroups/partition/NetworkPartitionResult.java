@@ -10,13 +10,14 @@ import java.util.stream.Collectors;
  * form is a table row.
  *
  * @param members the cluster size
- * @param cut the links that were cut, by position; see {@link NetworkLink#partitionPatterns}
+ * @param cut the links that were cut, by position; see {@link PartitionTestLink#partitionPatterns}
  * @param duration how long writes were observed during the partition
  * @param outage the longest time without a successful write at any of those members; at least {@code duration} if no
  *     write succeeded
  * @param limit the maximum acceptable outage
  */
-record NetworkPartitionResult(int members, List<NetworkLink> cut, Duration duration, Duration outage, Duration limit) {
+record NetworkPartitionResult(
+        int members, List<PartitionTestLink> cut, Duration duration, Duration outage, Duration limit) {
     static final int LEADER = 1;
     /**
      * The number that stands for the JGroups coordinator in a list of cut links. The coordinator is never the Raft
@@ -43,7 +44,7 @@ record NetworkPartitionResult(int members, List<NetworkLink> cut, Duration durat
             return "nothing";
         }
         for (int position = 1; position <= members; position++) {
-            if (cut.size() == members - 1 && cut.containsAll(NetworkLink.allOf(position, members))) {
+            if (cut.size() == members - 1 && cut.containsAll(PartitionTestLink.allOf(position, members))) {
                 return name(position) + " isolated";
             }
         }

@@ -115,7 +115,7 @@ final class PartitionTestCluster implements AutoCloseable {
 
     private final NamespaceTestNetwork network;
     private final Map<Integer, MemberHandle> members = new TreeMap<>();
-    private final List<NetworkLink> cut = new ArrayList<>();
+    private final List<PartitionTestLink> cut = new ArrayList<>();
 
     /**
      * Starts the members and waits until all are voters and are writing, and the leader is not the JGroups coordinator.
@@ -247,7 +247,8 @@ final class PartitionTestCluster implements AutoCloseable {
     }
 
     /** Cuts the given network links and measures the write outage over the given duration. The links stay cut. */
-    NetworkPartitionResult partition(List<NetworkLink> links, Duration duration, Duration limit) throws IOException {
+    NetworkPartitionResult partition(List<PartitionTestLink> links, Duration duration, Duration limit)
+            throws IOException {
         awaitCondition(() -> leader() != 0);
         Set<Integer> ordering = new LinkedHashSet<>(List.of(leader()));
         if (coordinator() != 0) {
@@ -256,9 +257,9 @@ final class PartitionTestCluster implements AutoCloseable {
         ordering.addAll(members.keySet());
         List<Integer> numbers = List.copyOf(ordering);
         long from = System.nanoTime();
-        for (NetworkLink byPosition : links) {
-            NetworkLink link =
-                    NetworkLink.between(numbers.get(byPosition.low() - 1), numbers.get(byPosition.high() - 1));
+        for (PartitionTestLink byPosition : links) {
+            PartitionTestLink link =
+                    PartitionTestLink.between(numbers.get(byPosition.low() - 1), numbers.get(byPosition.high() - 1));
             network.cut(link.low(), link.high());
             cut.add(link);
         }
@@ -283,7 +284,7 @@ final class PartitionTestCluster implements AutoCloseable {
         return leader == member
                 || members.keySet().stream()
                         .filter(other -> other != member && (leader == 0 || leader == other))
-                        .anyMatch(other -> !cut.contains(NetworkLink.between(member, other)));
+                        .anyMatch(other -> !cut.contains(PartitionTestLink.between(member, other)));
     }
 
     /** Restores all links and returns how long it took every member to apply what had been committed by then. */
@@ -293,7 +294,7 @@ final class PartitionTestCluster implements AutoCloseable {
                 .max()
                 .orElseThrow();
         long start = System.nanoTime();
-        for (NetworkLink link : cut) {
+        for (PartitionTestLink link : cut) {
             network.heal(link.low(), link.high());
         }
         cut.clear();

@@ -42,11 +42,11 @@ class SilentPartitionTest {
     void isolatedMemberDoesNotBlockWritesAndRejoins(@TempDir Path directory) throws Exception {
         try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, 3)) {
             NetworkPartitionResult follower = cluster.partition(
-                    NetworkLink.allOf(NetworkPartitionResult.FOLLOWER, 3), PARTITION_DURATION, MAX_OUTAGE);
+                    PartitionTestLink.allOf(NetworkPartitionResult.FOLLOWER, 3), PARTITION_DURATION, MAX_OUTAGE);
             Duration recoveryTime = cluster.heal();
             // The remaining two members now depend on the links that were just restored.
             NetworkPartitionResult leader = cluster.partition(
-                    NetworkLink.allOf(NetworkPartitionResult.LEADER, 3), PARTITION_DURATION, MAX_OUTAGE);
+                    PartitionTestLink.allOf(NetworkPartitionResult.LEADER, 3), PARTITION_DURATION, MAX_OUTAGE);
             assertPassed(follower, leader);
             assertTrue(
                     recoveryTime.compareTo(MAX_OUTAGE) < 0,
@@ -62,7 +62,7 @@ class SilentPartitionTest {
     void partitionedJGroupsCoordinatorDoesNotBlockWrites(@TempDir Path directory) throws Exception {
         try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, 4)) {
             assertPassed(cluster.partition(
-                    List.of(new NetworkLink(1, 2), new NetworkLink(2, 3)), PARTITION_DURATION, MAX_OUTAGE));
+                    List.of(new PartitionTestLink(1, 2), new PartitionTestLink(2, 3)), PARTITION_DURATION, MAX_OUTAGE));
         }
     }
 }

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.log.LogException;
-import io.wgfabric.core.log.LogException.Outcome;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
+import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.jgroups.JGroupsLog;
 import io.wgfabric.jgroups.RaftMemberProcess;
 import io.wgfabric.jgroups.RecordingReplica;
@@ -87,9 +87,10 @@ class RaftNodeFailureScenariosTest {
                         ExecutionException.class, () -> get(a.append(new byte[3 * SmallTmpfs.PAGE_BYTES], TIMEOUT)));
                 assertSame(
                         Outcome.UNKNOWN,
-                        assertInstanceOf(LogException.class, failure.getCause()).outcome());
+                        assertInstanceOf(ReplicatedLogException.class, failure.getCause())
+                                .outcome());
                 await().atMost(TIMEOUT).until(() -> replicaOfA.haltCause() != null);
-                assertSame(LogStatus.Role.HALTED, a.status().role());
+                assertSame(RaftMemberStatus.Role.HALTED, a.status().role());
                 get(b.append("two".getBytes(UTF_8), TIMEOUT));
             }
             disk.free();
@@ -152,7 +153,7 @@ class RaftNodeFailureScenariosTest {
             get(future);
             return true;
         } catch (ExecutionException failure) {
-            assertInstanceOf(LogException.class, failure.getCause());
+            assertInstanceOf(ReplicatedLogException.class, failure.getCause());
             return false;
         }
     }

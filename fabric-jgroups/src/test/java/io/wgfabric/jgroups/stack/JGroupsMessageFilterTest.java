@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.jgroups.net.PeerAuthorizer;
+import io.wgfabric.jgroups.net.RaftMemberAuthorizer;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import java.io.ObjectInputStream;
 import java.io.Serializable;
@@ -69,7 +69,7 @@ class JGroupsMessageFilterTest {
 
     @Test
     void neverDeserializesArbitraryObjects() throws Exception {
-        PeerAuthorizer authorizer = new PeerAuthorizer(member -> true, () -> VoterConfiguration.NONE);
+        RaftMemberAuthorizer authorizer = new RaftMemberAuthorizer(member -> true, () -> VoterConfiguration.NONE);
         JGroupsTransport transport = new JGroupsTransport("a", (member, type, payload) -> true, authorizer);
         transport.onPeerMessage("b", serialize(new ObjectMessage(null, new DeserializationProbe())));
         await().until(() -> authorizer.rejectionCount() + DESERIALIZATIONS.get() > 0);

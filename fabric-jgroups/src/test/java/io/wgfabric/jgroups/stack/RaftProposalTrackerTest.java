@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.log.LogException;
-import io.wgfabric.core.log.LogException.Outcome;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
+import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.jgroups.raft.RaftEffects;
 import io.wgfabric.jgroups.raft.RaftEffects.RejectReason;
 import io.wgfabric.jgroups.raft.RaftEntry;
@@ -67,10 +67,10 @@ class RaftProposalTrackerTest {
                 index, term, RaftEntry.Kind.COMMAND, forwarded.origin(), forwarded.requestId(), forwarded.command());
     }
 
-    private static LogException failure(CompletableFuture<?> future) {
+    private static ReplicatedLogException failure(CompletableFuture<?> future) {
         assertTrue(future.isDone());
         CompletionException thrown = assertThrows(CompletionException.class, future::join);
-        return assertInstanceOf(LogException.class, thrown.getCause());
+        return assertInstanceOf(ReplicatedLogException.class, thrown.getCause());
     }
 
     @Test
@@ -282,8 +282,9 @@ class RaftProposalTrackerTest {
         assertTrue(NoLeaderMessageBuilder.of(status(Set.of(), Set.of("a"))).contains("not received the Raft log"));
     }
 
-    private static LogStatus status(Set<String> voters, Set<String> connected) {
-        return new LogStatus("m-a", LogStatus.Role.FOLLOWER, null, 1, 0, 0, new TreeSet<>(voters), connected);
+    private static RaftMemberStatus status(Set<String> voters, Set<String> connected) {
+        return new RaftMemberStatus(
+                "m-a", RaftMemberStatus.Role.FOLLOWER, null, 1, 0, 0, new TreeSet<>(voters), connected);
     }
 
     @Test

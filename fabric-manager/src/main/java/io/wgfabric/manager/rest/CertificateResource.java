@@ -20,7 +20,8 @@ final class CertificateResource {
         CertificateRequest request = RestEndpointHelper.parseBody(exchange, CertificateRequest.class);
         X509Certificate[] chain = exchange.request().certificates();
         if (chain == null) {
-            throw new IllegalStateException("member was authenticated without a certificate");
+            throw new IllegalStateException("cannot renew the certificate: the request was authenticated"
+                    + " as a cluster member but has no TLS client certificate");
         }
         exchange.header("Cache-Control", "no-store");
         RestEndpointHelper.sendJson(

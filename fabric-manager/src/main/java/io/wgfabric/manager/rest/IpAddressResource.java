@@ -118,7 +118,8 @@ final class IpAddressResource {
      * because pools are never removed.
      */
     private static IllegalStateException missingAfterCommit() {
-        return new IllegalStateException("accepted command had no effect on the address pools");
+        return new IllegalStateException(
+                "the address pool change was committed, but its result is missing from the cluster state");
     }
 
     private static Address parse(String text, String errorMessage) {

@@ -13,7 +13,7 @@ import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.wgfabric.api.Cluster;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.time.Duration;
 import java.time.Instant;
@@ -81,7 +81,8 @@ final class ManagerMetrics implements AutoCloseable {
                 .register(registry);
         gauge(
                 "fabric.audit.rejections.pending",
-                "Number of distinct rejection kinds not yet written to the audit log",
+                "Number of groups of rejected requests (by subject, reason"
+                        + " and source address) not yet written to the audit log",
                 c -> c.refusals().pendingCount());
         FunctionCounter.builder("fabric.netmap.drifts", context, c -> c.drift().count())
                 .description("Number of times a node's netmap stayed out of date for too long")
@@ -185,7 +186,7 @@ final class ManagerMetrics implements AutoCloseable {
                 .count();
     }
 
-    private static LogStatus logStatus(RestApiContext context) {
+    private static RaftMemberStatus logStatus(RestApiContext context) {
         return context.fabric().log().status();
     }
 

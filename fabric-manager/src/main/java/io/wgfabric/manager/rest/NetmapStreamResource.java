@@ -21,10 +21,10 @@ final class NetmapStreamResource {
     /** The maximum length of the netmap signing key's thumbprint in a request: SHA-256 in Base64url. */
     private static final int MAX_SIGNER_LENGTH = 43;
 
-    private final NetmapBroadcaster broadcaster;
+    private final NetmapUpdateSender broadcaster;
     private final ManagerMetrics metrics;
 
-    NetmapStreamResource(NetmapBroadcaster broadcaster, ManagerMetrics metrics) {
+    NetmapStreamResource(NetmapUpdateSender broadcaster, ManagerMetrics metrics) {
         this.broadcaster = broadcaster;
         this.metrics = metrics;
     }
@@ -88,7 +88,7 @@ final class NetmapStreamResource {
         } catch (IllegalArgumentException e) {
             throw RestEndpointHelper.invalid("query parameters 'epoch' and 'revision' must be non-negative integers");
         }
-        throw RestEndpointHelper.invalid("query parameters 'epoch' and 'revision' must be set together;"
-                + " 'signer' requires both and must be a key thumbprint");
+        throw RestEndpointHelper.invalid("query parameters 'epoch' and 'revision' must be set together; 'signer'"
+                + " requires both and must be the thumbprint of a netmap signing key");
     }
 }

@@ -16,7 +16,7 @@ import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.crypto.CryptoException;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.manager.FailoverPlanner;
 import io.wgfabric.core.ratelimit.RateLimiter;
 import io.wgfabric.core.state.InternalCommand;
@@ -65,10 +65,10 @@ final class NodeResource {
 
     private final RestApiContext context;
     private final RestEndpointHelper support;
-    private final NetmapBroadcaster broadcaster;
+    private final NetmapUpdateSender broadcaster;
     private final RateLimiter updateLimiter = new RateLimiter(System::nanoTime, UPDATE_BURST, UPDATES_PER_SECOND);
 
-    NodeResource(RestApiContext context, RestEndpointHelper support, NetmapBroadcaster broadcaster) {
+    NodeResource(RestApiContext context, RestEndpointHelper support, NetmapUpdateSender broadcaster) {
         this.broadcaster = broadcaster;
         this.context = context;
         this.support = support;
@@ -316,7 +316,7 @@ final class NodeResource {
      * removal, not even a new manager. A retry after the node is gone is left to the command.
      */
     private void requireQuorumWithout(NodeId node) {
-        LogStatus log = context.fabric().log().status();
+        RaftMemberStatus log = context.fabric().log().status();
         String member = node.equals(context.self()) ? log.self() : node.text();
         if (log.voters().size() < 2
                 || !log.voters().contains(member)
@@ -348,8 +348,8 @@ final class NodeResource {
             throw new ProblemDetailsException(
                     429,
                     ProblemType.RATE_LIMITED,
-                    "node " + node.name() + " is updated too often; if its disk was cloned, two hosts share"
-                            + " its identity and one of them must join as a new node");
+                    "node " + node.name() + " is updated too often; retry later. If the node's disk was cloned, two"
+                            + " hosts share its identity and one of them must join as a new node");
         }
     }
 

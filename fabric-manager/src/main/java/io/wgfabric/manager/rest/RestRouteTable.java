@@ -83,7 +83,7 @@ final class RestRouteTable {
             WebUiSessionStore sessionStore,
             OidcAuthenticator oidc,
             ManagerMetrics metrics,
-            NetmapBroadcaster broadcaster) {
+            NetmapUpdateSender broadcaster) {
         RestEndpointHelper support = new RestEndpointHelper(context.fabric());
         watches = new NetmapStreamResource(broadcaster, metrics);
         this.metrics = metrics;
@@ -121,7 +121,11 @@ final class RestRouteTable {
                         .produces("application/jose"),
                 route(GET, "/v1/watch", watches::watch, NODE, PENDING)
                         .withSummary("Streams netmap updates as JSON lines.")
-                        .query("epoch", long.class, "Epoch of the latest netmap that the node has seen.")
+                        .query(
+                                "epoch",
+                                long.class,
+                                "Epoch of the latest netmap that the node has seen. The epoch increases"
+                                        + " when the cluster is recovered or restored from a backup.")
                         .query(
                                 "revision",
                                 long.class,
@@ -129,15 +133,16 @@ final class RestRouteTable {
                         .query(
                                 "signer",
                                 String.class,
-                                "Thumbprint of the key that signed that netmap. Omit it to receive a full netmap.")
+                                "Thumbprint of the key that signed the node's latest netmap."
+                                        + " Omit this parameter to receive a full netmap.")
                         .produces("application/x-ndjson"),
                 route(POST, "/v1/heartbeat", nodes::heartbeat, NODE, PENDING)
                         .withSummary("Records a node's heartbeat and returns its observed endpoint.")
                         .query(
                                 "rest",
                                 boolean.class,
-                                "Requests permission to skip heartbeats while the"
-                                        + " node's watch stream acknowledges probes.")
+                                "Asks the manager to check the node's liveness over its open watch"
+                                        + " stream, so that the node can send fewer heartbeats.")
                         .accepts(Heartbeat.class)
                         .returns(HeartbeatResponse.class)
                         .withoutIdempotencyKey(),
@@ -159,11 +164,13 @@ final class RestRouteTable {
                         .query("reason", String.class, "Reason for the removal.")
                         .query("keep-token", boolean.class, "Do not revoke the node's join token."),
                 route(POST, "/v1/nodes/{id}/keys", nodes::publishKey, ITSELF)
-                        .withSummary("Publishes a node's new public key for the interface slot that is being rotated.")
+                        .withSummary("Publishes the new public key of one of a node's two"
+                                + " WireGuard interfaces during a key rotation.")
                         .accepts(ApiRequests.PublishKeyRequest.class)
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/preshared-keys", nodes::presharedKeys, ITSELF)
-                        .withSummary("Returns the PSKs for the calling node's pairs. Unknown pairs are omitted.")
+                        .withSummary("Returns the WireGuard preshared keys (PSKs) for the calling node's"
+                                + " tunnels to the requested peers. Unknown peers are omitted.")
                         .accepts(PresharedKeyRequest.class)
                         .returns(PresharedKeyResponse.class)
                         // Read-only.
@@ -192,7 +199,8 @@ final class RestRouteTable {
                         .withSummary("Approves a pending node.")
                         .returns(NodeInfo.class),
                 route(POST, "/v1/nodes/{id}/renew", nodes::renew, OPERATOR, MANAGER)
-                        .withSummary("Readmits a node whose certificate expired too long ago to be renewed.")
+                        .withSummary("Allows a node back into the cluster after its certificate has"
+                                + " been expired for too long to be renewed automatically.")
                         .returns(NodeInfo.class),
                 route(PUT, "/v1/nodes/{id}/name", nodes::rename, OPERATOR, MANAGER)
                         .withSummary("Renames a node.")
@@ -220,7 +228,8 @@ final class RestRouteTable {
                         .accepts(ApiRequests.SetRoutesRequest.class)
                         .returns(NodeInfo.class),
                 route(GET, "/v1/nodes/{id}/gateway-keys", devices::gatewayKeys, ITSELF)
-                        .withSummary("Returns the keys of a gateway's device interface.")
+                        .withSummary("Returns the keys of the WireGuard interface on which a"
+                                + " gateway accepts devices (nodes without an agent).")
                         .returns(DeviceMessages.GatewayKeys.class),
                 route(POST, "/v1/devices", devices::add, OPERATOR, MANAGER)
                         .withSummary(
@@ -234,8 +243,8 @@ final class RestRouteTable {
                         .withoutIdempotencyKey()
                         .failsWith(403, 409),
                 route(POST, "/v1/devices/import", devices::importServer, ADMIN, MANAGER)
-                        .withSummary(
-                                "Imports a WireGuard server: the gateways replace it, and its peers become devices.")
+                        .withSummary("Imports an existing WireGuard server. The cluster's gateways replace that"
+                                + " server, and its peers become devices (nodes without an agent).")
                         .accepts(DeviceMessages.DeviceImportRequest.class)
                         .withoutIdempotencyKey()
                         .returns(DeviceMessages.GatewayList.class),
@@ -251,16 +260,17 @@ final class RestRouteTable {
                         .withSummary("Returns the topology, hubs, automatic key rotation interval and PSK setting.")
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/mesh/pairs", pairs::listForMesh, VIEWER, MANAGER)
-                        .withSummary("Lists the paths between nodes, ordered by node ID. Each pair"
-                                + " is 'NODE SECONDS' (age of the latest handshake), 'NODE -'"
-                                + " (no handshake yet) or 'NODE via NODE' (relayed).")
+                        .withSummary("Lists the paths between nodes, ordered by node ID. Each path"
+                                + " is shown as 'NODE SECONDS' (age of the latest handshake), 'NODE"
+                                + " -' (no handshake yet) or 'NODE via NODE' (relayed).")
                         .returnsPage(ApiResponses.NodePairReports.class, NodeConnectivityResource.MAX_NODES),
                 route(PUT, "/v1/mesh", mesh::update, ADMIN)
                         .withSummary("Updates the topology and the automatic key rotation interval.")
                         .accepts(ApiRequests.MeshSettingsRequest.class)
                         .returns(ApiResponses.MeshResponse.class),
                 route(PUT, "/v1/mesh/preshared-keys", mesh::setPresharedKeys, ADMIN)
-                        .withSummary("Enables or disables per-pair PSKs. This rotates the keys of every node.")
+                        .withSummary("Enables or disables a separate WireGuard preshared key (PSK) for"
+                                + " each pair of nodes. This rotates the keys of every node.")
                         .accepts(ApiRequests.SetPresharedKeysRequest.class)
                         .returns(ApiResponses.MeshResponse.class),
                 route(GET, "/v1/policy", policies::show, VIEWER, MANAGER)
@@ -324,7 +334,8 @@ final class RestRouteTable {
                         .query("cascade", boolean.class, "Also quarantine the nodes that joined with the token.")
                         .returns(TokenInfo.class),
                 route(POST, "/v1/sealing-key/rotate", status::rotateSealingKey, ADMIN)
-                        .withSummary("Re-encrypts the cluster secrets with a new sealing key.")
+                        .withSummary("Generates a new sealing key (the key that encrypts the cluster"
+                                + " secrets) and re-encrypts the secrets with it.")
                         .returns(ApiResponses.SealingKeyRotationResponse.class),
                 route(POST, "/v1/time", status::setTime, ADMIN)
                         .withSummary(
@@ -368,15 +379,16 @@ final class RestRouteTable {
                         .accepts(ApiRequests.AddPoolRequest.class)
                         .returns(201, PoolUsage.class),
                 route(GET, "/v1/ipam/addresses", addresses::listAddresses, VIEWER, MANAGER)
-                        .withSummary(
-                                "Lists the addresses that are leased, reserved or in cool-down, in ascending order.")
+                        .withSummary("Lists the addresses that are leased, reserved or in cool-down (recently"
+                                + " released and not yet reusable), in ascending order.")
                         .returnsPage(AddressInfo.class),
                 route(POST, "/v1/ipam/reservations", addresses::reserve, OPERATOR, MANAGER)
                         .withSummary("Reserves an address for a node name.")
                         .accepts(ApiRequests.ReserveAddressRequest.class)
                         .returns(201, AddressInfo.class),
                 route(DELETE, "/v1/ipam/addresses/{address}", addresses::release, OPERATOR, MANAGER)
-                        .withSummary("Removes the reservation of an address or, if it has none, ends its cool-down.")
+                        .withSummary("Removes the reservation of an address. If the address is not reserved,"
+                                + " ends its cool-down (the delay before a released address is reused).")
                         .returns(AddressInfo.class),
                 route(GET, "/v1/sign-in", sessions::signInOptions, ANYONE)
                         .withSummary("Returns the caller's session, if any, and the available identity provider.")
@@ -411,16 +423,23 @@ final class RestRouteTable {
                         .withoutIdempotencyKey(),
                 route(GET, "/v1/status", status::status, VIEWER, NODE)
                         .withSummary("Returns a summary of the cluster status.")
-                        .query("exact", boolean.class, "Compute the state digest of the current revision. Admins only.")
+                        .query(
+                                "exact",
+                                boolean.class,
+                                "Compute a hash of the replicated state at the current"
+                                        + " revision, for comparing managers. Admins only.")
                         .returns(StatusResponse.class),
                 // Managers already hold the full state and the sealing key.
                 route(GET, "/v1/backup", backups::backup, ADMIN, MANAGER)
-                        .withSummary("Returns a sealed backup of the latest state.")
+                        .withSummary("Returns an encrypted backup of the latest cluster state.")
                         .produces("application/octet-stream"),
                 route(GET, "/v1/audit", status::audit, VIEWER, MANAGER)
                         .withSummary(
                                 "Returns a page of the audit log: the entries after a cursor, or the latest entries.")
-                        .query("nodes", boolean.class, "Return the log of node-initiated actions instead.")
+                        .query(
+                                "nodes",
+                                boolean.class,
+                                "Return the audit log of actions initiated by nodes instead of the main audit log.")
                         .query("limit", int.class, "Maximum number of entries to return, from 1 to 1000. Default: 100.")
                         .query("after", long.class, "Return the entries after this entry number.")
                         .returns(ApiResponses.AuditPage.class),

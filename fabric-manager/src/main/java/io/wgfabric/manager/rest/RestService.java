@@ -59,7 +59,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     private final RestApiContext context;
     private final AuthFilter auth;
     private final OidcAuthenticator oidc;
-    private final NetmapBroadcaster broadcaster;
+    private final NetmapUpdateSender broadcaster;
     private final ManagerMetrics metrics;
     private final RestRouteTable routes;
     private final RequestRouter router;
@@ -68,7 +68,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
     public RestService(RestApiContext context) {
         this(
                 context,
-                NetmapBroadcaster.STALL_TIMEOUT,
+                NetmapUpdateSender.STALL_TIMEOUT,
                 new RateLimiter(System::nanoTime, AuthFilter.ANONYMOUS_BURST, AuthFilter.ANONYMOUS_PER_SECOND),
                 MAX_STREAMS);
     }
@@ -81,7 +81,7 @@ public final class RestService implements RequestHandler, AutoCloseable {
         oidc = new OidcAuthenticator(context.fabric(), context.clock());
         auth = new AuthFilter(
                 context.fabric(), trust, context.refusals(), anonymousLimiter, sessions, oidc, context.clock());
-        broadcaster = new NetmapBroadcaster(context, stallTimeout, maxStreams);
+        broadcaster = new NetmapUpdateSender(context, stallTimeout, maxStreams);
         metrics = new ManagerMetrics(context, broadcaster::size);
         routes = new RestRouteTable(context, auth, sessions, oidc, metrics, broadcaster);
         router = new RequestRouter(routes.all());

@@ -55,8 +55,8 @@ final class SigningKeyResource {
         Integer generation =
                 RestEndpointHelper.parseBody(exchange, RetireKeyRequest.class).generation();
         if (generation == null) {
-            throw RestEndpointHelper.invalid(
-                    "field 'generation' is required; GET /v1/signing-keys lists the old key's generation as 'oldest'");
+            throw RestEndpointHelper.invalid("field 'generation' is required; set it to the 'oldest' value"
+                    + " that GET /v1/signing-keys lists for the key to retire");
         }
         support.respondAsync(
                 exchange,

@@ -12,7 +12,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Operator;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.model.AuditChain;
@@ -77,14 +77,14 @@ final class StatusResource {
         support.respondToRead(exchange, support.readForCaller(exchange), read -> toResponse(read, exact));
     }
 
-    private LogStatus logStatus() {
+    private RaftMemberStatus logStatus() {
         return context.fabric().log().status();
     }
 
     private StatusResponse toResponse(RestEndpointHelper.ReadResult read, boolean exact) {
         FabricView view = read.view();
         StateDigest digest = exact ? StateDigest.of(view) : digest(view);
-        LogStatus log = logStatus();
+        RaftMemberStatus log = logStatus();
         Cluster cluster = view.cluster()
                 .orElseThrow(() ->
                         new ProblemDetailsException(503, ProblemType.UNAVAILABLE, "cluster is not initialized yet"));
@@ -123,18 +123,18 @@ final class StatusResource {
     }
 
     /** Returns the node ID of a Raft member. An in-process log uses a different name for its only member. */
-    private String nodeId(String member, LogStatus log) {
+    private String nodeId(String member, RaftMemberStatus log) {
         return member.equals(log.self()) ? context.self().text() : member;
     }
 
-    private Optional<Node> leader(FabricView view, LogStatus log) {
+    private Optional<Node> leader(FabricView view, RaftMemberStatus log) {
         return Optional.ofNullable(log.leader())
                 .map(member -> nodeId(member, log))
                 .filter(NodeId::isValid)
                 .flatMap(id -> view.node(new NodeId(id)));
     }
 
-    private ManagerInfo row(Node node, LogStatus log) {
+    private ManagerInfo row(Node node, RaftMemberStatus log) {
         return new ManagerInfo(
                 node.id(),
                 node.name(),
@@ -146,7 +146,7 @@ final class StatusResource {
                         : node.services().maxFeatureLevel());
     }
 
-    private String role(Node node, LogStatus log) {
+    private String role(Node node, RaftMemberStatus log) {
         String member =
                 node.id().equals(context.self()) ? log.self() : node.id().text();
         if (!node.isActive()) {
@@ -225,7 +225,8 @@ final class StatusResource {
             throw new ProblemDetailsException(
                     503,
                     ProblemType.UNAVAILABLE,
-                    "this manager has no clock readings from a quorum yet; retry shortly");
+                    "this manager has not yet received the current time"
+                            + " from a majority of the managers; retry shortly");
         }
         support.respondAsync(
                 exchange,
@@ -283,7 +284,7 @@ final class StatusResource {
 
     /** Handles the liveness check: the process is up and its replica has not halted. */
     void liveness(RestExchange exchange) {
-        boolean ok = context.fabric().haltCause() == null && logStatus().role() != LogStatus.Role.HALTED;
+        boolean ok = context.fabric().haltCause() == null && logStatus().role() != RaftMemberStatus.Role.HALTED;
         respondToProbe(exchange, ok, "replica has halted; see the manager's log for details");
     }
 

@@ -115,7 +115,7 @@ public final class BackupRestorer {
     }
 
     /**
-     * Creates the new manager's data directory, ready for {@link FabricServer#run}.
+     * Creates the new manager's data directory, ready for {@link ManagerServer#run}.
      *
      * @param user the user to record in the audit log
      * @return the first revision of the new epoch
@@ -124,7 +124,7 @@ public final class BackupRestorer {
     public Revision execute(
             Path dataDirectory, ServerSettings settings, String user, String reason, ServerEnvironment environment)
             throws IOException {
-        AdvertisedAddresses baseAddresses = ServerLauncher.preflight(settings, environment);
+        AdvertisedAddresses baseAddresses = ManagerLauncher.preflight(settings, environment);
         DataDirectory directory = DataDirectory.create(dataDirectory);
         ReplicatedFabric fabric = null;
         InitCleanupHook cleanupHook = InitCleanupHook.register(directory);
@@ -157,13 +157,13 @@ public final class BackupRestorer {
             Actor actor = Actor.system(user);
             BootstrapCommandSubmitter.submit(
                     fabric, actor, "recover:" + epoch, new RecoverCluster(epoch, manager.self(), reason));
-            ServerLauncher.joinInitial(manager, fabric, actor, directory, settings, advertised);
+            ManagerLauncher.joinInitial(manager, fabric, actor, directory, settings, advertised);
             Revision revision = fabric.view().revision();
             directory.saveSettings(settings);
-            ServerLauncher.cleanUp(directory, fabric, false);
+            ManagerLauncher.cleanUp(directory, fabric, false);
             return revision;
         } catch (IOException | RuntimeException e) {
-            ServerLauncher.cleanUp(directory, fabric, true);
+            ManagerLauncher.cleanUp(directory, fabric, true);
             throw e;
         } finally {
             cleanupHook.close();

@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -28,11 +28,11 @@ final class BootstrapCommandSubmitter {
                         .orThrow();
                 return;
             } catch (CompletionException e) {
-                boolean retry = e.getCause() instanceof LogException && System.nanoTime() < deadline;
+                boolean retry = e.getCause() instanceof ReplicatedLogException && System.nanoTime() < deadline;
                 if (!retry) {
                     throw e.getCause() instanceof TimeoutException
-                            ? new LogException(
-                                    LogException.Outcome.UNKNOWN,
+                            ? new ReplicatedLogException(
+                                    ReplicatedLogException.Outcome.UNKNOWN,
                                     "timed out waiting for this manager to become the leader",
                                     e)
                             : e;

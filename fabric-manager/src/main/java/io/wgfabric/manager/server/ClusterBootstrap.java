@@ -7,7 +7,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.SecretCipher;
-import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FeatureLevels;
@@ -60,7 +60,7 @@ final class ClusterBootstrap {
                 sealer,
                 new Operator(admin.id(), "admin", Operator.AccessLevel.ADMIN, admin.hash()),
                 clock.instant());
-        try (ReplicatedFabric scratch = ReplicatedFabric.open(new InProcessLog(), clock)) {
+        try (ReplicatedFabric scratch = ReplicatedFabric.open(new InMemoryReplicatedLog(), clock)) {
             BootstrapCommandSubmitter.submit(scratch, ACTOR, "init:bootstrap", bootstrap);
             ClusterKeyring keyring = ClusterKeyring.open(scratch.view(), sealer, environment.certificateLifetime());
             return new ClusterBootstrap(sealingKey, admin, bootstrap, InitialManager.prepare(keyring, clock));
@@ -92,7 +92,7 @@ final class ClusterBootstrap {
             ReplicatedFabric fabric, DataDirectory directory, ServerSettings settings, AdvertisedAddresses advertised)
             throws IOException {
         BootstrapCommandSubmitter.submit(fabric, ACTOR, "init:bootstrap", bootstrap);
-        ServerLauncher.joinInitial(manager, fabric, ACTOR, directory, settings, advertised);
+        ManagerLauncher.joinInitial(manager, fabric, ACTOR, directory, settings, advertised);
         if (advertised.services().maxFeatureLevel() > FeatureLevels.INITIAL) {
             BootstrapCommandSubmitter.submit(
                     fabric,

@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import io.wgfabric.agent.Agent;
 import io.wgfabric.agent.LeaveClient;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.agent.backend.WireGuardBackends;
+import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Endpoint;
@@ -25,7 +25,7 @@ public final class InProcessAgentLauncher implements AgentLauncher {
     @Override
     public void check(ServerSettings settings) throws IOException {
         try {
-            WireGuardBackends.open(settings.interfaceName(), Set.of());
+            WireGuardBackendFactory.open(settings.interfaceName(), Set.of());
         } catch (NetworkConfigException e) {
             throw new IOException(e.getMessage() + "; to run the manager without WireGuard, use --no-tunnel", e);
         }

@@ -4,7 +4,7 @@ import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.manager.storage.DataDirectory.ManagerAddresses;
 import io.wgfabric.manager.storage.HostPort;
@@ -44,7 +44,7 @@ final class ManagerAddressBook {
     }
 
     /** Updates the addresses from the replicated state. */
-    synchronized void update(FabricView view, LogStatus log) {
+    synchronized void update(FabricView view, RaftMemberStatus log) {
         Collection<Node> managers = view.managers();
         if (managers.isEmpty()) {
             return;
@@ -69,7 +69,7 @@ final class ManagerAddressBook {
     }
 
     /** Returns a one-line message that lists the disconnected managers, the addresses being tried, and what to do. */
-    String describeMissing(LogStatus log) {
+    String describeMissing(RaftMemberStatus log) {
         String missing = log.voters().stream()
                 .filter(id -> !log.connected().contains(id))
                 .map(id -> names.getOrDefault(id, id))

@@ -8,7 +8,7 @@ import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.manager.LeaderController;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.presence.NodePresenceTracker;
@@ -253,7 +253,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
      */
     private void stopIfRemovalMissed() {
         long now = System.nanoTime();
-        LogStatus log = context.fabric().log().status();
+        RaftMemberStatus log = context.fabric().log().status();
         if (log.leader() != null) {
             leaderlessSinceNanos = null;
             removalDetector = null;
@@ -302,9 +302,9 @@ final class ManagerBackgroundTasks implements AutoCloseable {
             removedAtNanos = since;
             LOGGER.log(
                     Level.ERROR,
-                    "This manager was removed from the cluster and will stop once it is no longer a voter");
+                    "This manager was removed from the cluster and will stop once it is no longer a Raft voter");
         }
-        LogStatus log = context.fabric().log().status();
+        RaftMemberStatus log = context.fabric().log().status();
         if (!log.voters().contains(log.self()) || now - since >= DEMOTION_TIMEOUT.toNanos()) {
             stopping = true;
             onRemoval.run();

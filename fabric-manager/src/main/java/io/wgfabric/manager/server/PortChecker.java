@@ -17,11 +17,12 @@ public final class PortChecker {
      *
      * @throws IOException if a port is in use or not permitted
      */
-    static void check(ServerSettings settings, HttpFrontend frontend) throws IOException {
+    static void check(ServerSettings settings, ManagerHttpServer frontend) throws IOException {
         checkProcessPorts(settings, frontend);
         if (settings.tunnel()) {
             try {
-                io.wgfabric.agent.system.UdpPorts.requireFreeWireGuard(settings.wireguardPort(), settings.sparePort());
+                io.wgfabric.agent.system.UdpPortAvailabilityChecker.requireFreeWireGuard(
+                        settings.wireguardPort(), settings.sparePort());
             } catch (NetworkConfigException e) {
                 throw new IOException(e.getMessage(), e);
             }
@@ -45,7 +46,7 @@ public final class PortChecker {
      * Checks that the ports that this process binds are free, skipping the WireGuard ports. WireGuard interfaces keep
      * their ports while the manager is stopped.
      */
-    static void checkProcessPorts(ServerSettings settings, HttpFrontend frontend) throws IOException {
+    static void checkProcessPorts(ServerSettings settings, ManagerHttpServer frontend) throws IOException {
         frontend.check(settings);
         InetAddress bind = bindAddress(settings);
         requireFreeTcp(bind, settings.replicationPort(), "--replication-port");

@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import io.wgfabric.agent.system.LogBackoff;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FeatureLevels;
 import java.io.IOException;
@@ -119,7 +119,7 @@ final class ReplicaCatchUpWaiter {
         long lastRenewalNanos = System.nanoTime();
         while (!condition.getAsBoolean()) {
             Throwable cause = fabric.haltCause();
-            if (cause != null || fabric.log().status().role() == LogStatus.Role.HALTED) {
+            if (cause != null || fabric.log().status().role() == RaftMemberStatus.Role.HALTED) {
                 throw new IOException(
                         "replica halted: " + (cause == null ? "the log is closed" : cause.getMessage()), cause);
             }

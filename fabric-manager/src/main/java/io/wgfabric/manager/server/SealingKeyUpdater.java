@@ -85,19 +85,19 @@ final class SealingKeyUpdater {
     private void installWrappedKey(FabricView view) throws IOException {
         byte[] newKey = SealingKeyRotation.unwrap(view, self, file.managerKey());
         if (newKey == null) {
-            throw new CryptoException(
-                    "the local sealing key does not match the cluster's, and the current key was not wrapped"
-                            + " for this manager; restore the key file, or remove this manager and rejoin");
+            throw new CryptoException("this manager's sealing key cannot decrypt the cluster secrets, and"
+                    + " the cluster holds no copy of the current key for this manager;"
+                    + " restore the key file, or remove this manager and rejoin");
         }
         try {
             if (!SealingKeyRotation.unsealsAll(view, newKey)) {
-                throw new CryptoException("the sealing key wrapped for this manager cannot unseal"
+                throw new CryptoException("the new sealing key sent to this manager cannot decrypt"
                         + " the cluster's secrets; rotate the sealing key again");
             }
             file.replace(newKey);
             LOGGER.log(
                     Level.INFO,
-                    "Saved sealing key generation {0}",
+                    "Saved sealing key generation {0} (the new key that encrypts the cluster secrets)",
                     Integer.toString(view.sealingKeyState().generation()));
         } finally {
             Arrays.fill(newKey, (byte) 0);

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  * @param certificateLifetime the validity period of the node certificates that this manager issues
  */
 public record ServerEnvironment(
-        HttpFrontend frontend,
+        ManagerHttpServer frontend,
         ReplicatedLogFactory logFactory,
         AgentLauncher agentLauncher,
         InstantSource clock,
@@ -27,7 +27,7 @@ public record ServerEnvironment(
         Duration certificateLifetime) {
 
     public ServerEnvironment(
-            HttpFrontend frontend,
+            ManagerHttpServer frontend,
             ReplicatedLogFactory logFactory,
             AgentLauncher agentLauncher,
             InstantSource clock,

@@ -164,7 +164,7 @@ public final class SealingKeyFile {
             return unlock(file, locked, passphrase);
         }
         if (managerKey == null) {
-            throw new CryptoException("the manager's private key is missing");
+            throw new CryptoException("the manager's private key is missing from the sealing key file");
         }
         byte[] unusedPassphrase = passphrase.read(false);
         if (unusedPassphrase != null) {

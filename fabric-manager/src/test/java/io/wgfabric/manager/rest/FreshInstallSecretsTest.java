@@ -11,7 +11,7 @@ import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.PassphraseCipher;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.crypto.TlsContexts;
-import io.wgfabric.manager.server.FabricServer;
+import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -52,7 +52,7 @@ class FreshInstallSecretsTest {
         Map<String, String> secrets = new LinkedHashMap<>();
         Path data;
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer server = cluster.init("m1");
+            ManagerServer server = cluster.init("m1");
             data = cluster.dataDirectory("m1");
             FabricView view = server.fabric().view();
             secrets.put("id", view.cluster().orElseThrow().id().text());

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.Heartbeat;
 import java.util.ArrayList;
@@ -208,7 +208,7 @@ class OperatorApiTest {
             voters.add(actual.self());
             Set<String> connected = new TreeSet<>(reachable);
             connected.add(actual.self());
-            return new LogStatus(
+            return new RaftMemberStatus(
                     actual.self(),
                     actual.role(),
                     actual.leader(),

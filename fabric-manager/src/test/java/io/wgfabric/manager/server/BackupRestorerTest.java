@@ -59,7 +59,7 @@ class BackupRestorerTest {
         cluster.close();
     }
 
-    private static FabricView view(FabricServer server) {
+    private static FabricView view(ManagerServer server) {
         return server.fabric().view();
     }
 
@@ -97,8 +97,8 @@ class BackupRestorerTest {
 
     @Test
     void restoresClusterAfterLosingAllManagers() throws Exception {
-        FabricServer first = cluster.init("m1");
-        FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+        ManagerServer first = cluster.init("m1");
+        ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
         TestPeer peer = TestPeer.join(root.resolve("peer"), TestCluster.issueToken(first, Role.PEER, 1));
         FabricView backupView =
                 second.fabric().freshView().toCompletableFuture().join();
@@ -108,7 +108,7 @@ class BackupRestorerTest {
         }
         TestPeer postBackupPeer = TestPeer.join(root.resolve("later"), TestCluster.issueToken(first, Role.PEER, 1));
         Netmap lastOldNetmap = peer.acceptNetmap(peer.awaitNetmap());
-        ServerSettings oldSettings = FabricServer.settings(cluster.dataDirectory("m1"));
+        ServerSettings oldSettings = ManagerServer.settings(cluster.dataDirectory("m1"));
         byte[] sealingKey = SealingKeyFile.open(root.resolve("key"), PassphraseProvider.NONE)
                 .sealingKey();
         String oldEpochNetmap = TestPeer.signNetmap(first, sealingKey, lastOldNetmap, 1, new Revision(5_000));
@@ -118,7 +118,7 @@ class BackupRestorerTest {
         TestPeer.deleteRecursively(cluster.dataDirectory("m2"));
 
         Revision epochStart = restore("new", oldSettings);
-        FabricServer restored = cluster.run("new");
+        ManagerServer restored = cluster.run("new");
 
         FabricState state = backupState();
         assertEquals(backupView.digest(), OfflineReplica.viewOf(state).digest());
@@ -134,7 +134,7 @@ class BackupRestorerTest {
         ControlException error = assertThrows(ControlException.class, postBackupPeer::awaitNetmap);
         assertEquals("node-removed", error.slug(), "a node that joined after the backup should be treated as removed");
         assertEquals(2, error.asOf().epoch());
-        FabricServer newManager = cluster.join("m4", TestCluster.issueToken(restored, Role.MGMT, 1));
+        ManagerServer newManager = cluster.join("m4", TestCluster.issueToken(restored, Role.MGMT, 1));
         assertEquals(2, newManager.fabric().log().status().voters().size());
         assertEquals(2, view(newManager).stateVersion().epoch());
     }
@@ -163,7 +163,7 @@ class BackupRestorerTest {
 
     @Test
     void peersReachRestoredClusterAtNewAddress() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         TestPeer peer = TestPeer.join(root.resolve("peer"), TestCluster.issueToken(first, Role.PEER, 1));
         backup("m1");
         first.close();
@@ -181,7 +181,7 @@ class BackupRestorerTest {
 
     @Test
     void interruptedRestoreCanBeRetried() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         backup("m1");
         first.close();
         restore("new", TestCluster.settings("m1"));
@@ -196,7 +196,7 @@ class BackupRestorerTest {
 
     @Test
     void failedRestoreLeavesNoFiles() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         backup("m1");
         first.close();
         ServerEnvironment broken = TestCluster.environment(config -> {
@@ -213,8 +213,8 @@ class BackupRestorerTest {
 
     @Test
     void rejectsInvalidInputWithoutChanges() throws Exception {
-        FabricServer first = cluster.init("m1");
-        FabricServer other = cluster.init("other");
+        ManagerServer first = cluster.init("m1");
+        ManagerServer other = cluster.init("other");
         Path file = backup("m1");
         Path key = root.resolve("key");
 
@@ -252,13 +252,13 @@ class BackupRestorerTest {
 
     @Test
     void backupOfRecoveredClusterHasNewEpoch() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         TestPeer peer = TestPeer.join(root.resolve("peer"), TestCluster.issueToken(first, Role.PEER, 1));
         first.close();
         try (QuorumRecovery recovery = QuorumRecovery.open(cluster.dataDirectory("m1"), TestCluster.environment())) {
             recovery.execute("root", "test");
         }
-        FabricServer recovered = cluster.run("m1");
+        ManagerServer recovered = cluster.run("m1");
         recovered
                 .fabric()
                 .submit(Actor.system("test"), new RequestId("out"), new RemoveNode(peer.id(), "test"))

@@ -66,18 +66,18 @@ class CaRotationTest {
         var unused = admin().call("POST", "/v1/signing-keys/authority/retire", Map.of("generation", 1), String.class);
     }
 
-    private static SigningKeyGenerations keys(FabricServer server) {
+    private static SigningKeyGenerations keys(ManagerServer server) {
         return server.fabric().view().signingKeyGenerations(SigningKeyType.AUTHORITY);
     }
 
     /** Waits until every manager has reached the rotation step and stored a certificate from the new CA. */
-    private void awaitRotated(List<FabricServer> servers, int oldestGeneration) {
-        for (FabricServer server : servers) {
+    private void awaitRotated(List<ManagerServer> servers, int oldestGeneration) {
+        for (ManagerServer server : servers) {
             awaitRotated(server, root.resolve(server.settings().name()), oldestGeneration);
         }
     }
 
-    private static void awaitRotated(FabricServer server, Path dataDirectory, int oldestGeneration) {
+    private static void awaitRotated(ManagerServer server, Path dataDirectory, int oldestGeneration) {
         NodeStore node = new NodeStore(DataDirectory.nodeDirectory(dataDirectory));
         await().atMost(TIMEOUT).until(() -> {
             TrustBundle trustBundle = node.identityStore().trustBundle();
@@ -88,23 +88,23 @@ class CaRotationTest {
         });
     }
 
-    private static String api(FabricServer server) {
+    private static String api(ManagerServer server) {
         return "127.0.0.1:" + server.settings().port();
     }
 
-    private void restart(TestCluster cluster, List<FabricServer> managers, int index) throws IOException {
+    private void restart(TestCluster cluster, List<ManagerServer> managers, int index) throws IOException {
         managers.get(index).close();
         managers.set(index, cluster.run("m" + (index + 1)));
     }
 
-    private static void awaitFeatureLevel(List<FabricServer> managers) {
+    private static void awaitFeatureLevel(List<ManagerServer> managers) {
         await().atMost(TIMEOUT)
                 .until(() -> managers.stream()
                         .allMatch(server ->
                                 server.fabric().view().cluster().orElseThrow().level() >= 2));
     }
 
-    private static void awaitSameRevision(List<FabricServer> managers) {
+    private static void awaitSameRevision(List<ManagerServer> managers) {
         await().atMost(TIMEOUT)
                 .until(() -> managers.stream()
                                 .map(server -> server.fabric().view().revision())
@@ -161,8 +161,8 @@ class CaRotationTest {
     @Test
     void rotationNeedsNoRejoinAndRevokesOldCa() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1");
-            List<FabricServer> managers = new ArrayList<>(List.of(
+            ManagerServer first = cluster.init("m1");
+            List<ManagerServer> managers = new ArrayList<>(List.of(
                     first,
                     cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)),
                     cluster.join("m3", TestCluster.issueToken(first, Role.MGMT, 1))));
@@ -199,7 +199,7 @@ class CaRotationTest {
             newPeer.acceptNetmap(newPeer.awaitNetmap());
             X509Certificate oldCertificate = stalePeer.store().identityStore().certificate();
             TrustBundle overlapBundle = onlinePeer.store().identityStore().trustBundle();
-            for (FabricServer manager : managers) {
+            for (ManagerServer manager : managers) {
                 assertFalse(stalePeer.awaitNetmap(api(manager)).isEmpty());
                 assertTrue(
                         attacker.canAccessApi(manager, overlapBundle) && attacker.canReplicate(manager, overlapBundle));
@@ -221,7 +221,7 @@ class CaRotationTest {
             awaitSameRevision(managers);
 
             for (TestPeer peer : List.of(onlinePeer, offlinePeer, latePeer, newPeer)) {
-                for (FabricServer manager : managers) {
+                for (ManagerServer manager : managers) {
                     peer.acceptNetmap(peer.awaitNetmap(api(manager)));
                 }
                 assertEquals(
@@ -229,7 +229,7 @@ class CaRotationTest {
                 peer.restarted().acceptNetmap(peer.awaitNetmap());
             }
             TrustBundle finalBundle = onlinePeer.store().identityStore().trustBundle();
-            for (FabricServer manager : managers) {
+            for (ManagerServer manager : managers) {
                 assertFalse(attacker.canAccessApi(manager, finalBundle) || attacker.canReplicate(manager, finalBundle));
                 assertFalse(attacker.canAccessApi(
                         manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, finalBundle));
@@ -251,7 +251,7 @@ class CaRotationTest {
     }
 
     /** Replaces a lost manager with a new one restored from a backup. */
-    private void restore(FabricServer server, Path dataDirectory, TestCluster cluster, String newName)
+    private void restore(ManagerServer server, Path dataDirectory, TestCluster cluster, String newName)
             throws IOException {
         Path backup = root.resolve(newName + ".backup");
         try (InputStream in =
@@ -259,7 +259,7 @@ class CaRotationTest {
             Files.write(backup, in.readAllBytes());
         }
         Path key = Files.copy(dataDirectory.resolve("sealing.key"), root.resolve(newName + ".key"));
-        ServerSettings settings = FabricServer.settings(dataDirectory);
+        ServerSettings settings = ManagerServer.settings(dataDirectory);
         server.close();
         TestPeer.deleteRecursively(dataDirectory);
         BackupRestorer.verify(backup, key, PassphraseProvider.NONE)
@@ -269,7 +269,7 @@ class CaRotationTest {
     @Test
     void restoresBackupsTakenDuringAndAfterRotation() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1");
+            ManagerServer first = cluster.init("m1");
             awaitFeatureLevel(List.of(first));
             Path file = Files.copy(DataDirectory.operatorFile(root.resolve("m1")), root.resolve("operator.json"));
             TestPeer offlinePeer = TestPeer.join(root.resolve("away"), TestCluster.issueToken(first, Role.PEER, 1));
@@ -279,7 +279,7 @@ class CaRotationTest {
             renewCertificate(onlinePeer);
 
             restore(first, root.resolve("m1"), cluster, "m2");
-            FabricServer second = cluster.run("m2");
+            ManagerServer second = cluster.run("m2");
             for (TestPeer peer : List.of(offlinePeer, onlinePeer)) {
                 assertEquals(2, peer.acceptNetmap(peer.awaitNetmap()).epoch());
             }
@@ -301,8 +301,8 @@ class CaRotationTest {
     @Test
     void rotationContinuesAfterQuorumRecovery() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1");
-            FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+            ManagerServer first = cluster.init("m1");
+            ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
             awaitFeatureLevel(List.of(first, second));
             TestPeer peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(first, Role.PEER, 1));
             rotate();
@@ -314,7 +314,7 @@ class CaRotationTest {
                     QuorumRecovery.open(cluster.dataDirectory("m1"), TestCluster.environment())) {
                 recovery.execute("root", "test");
             }
-            FabricServer survivor = cluster.run("m1");
+            ManagerServer survivor = cluster.run("m1");
             renewCertificate(peer);
             retire();
             awaitRotated(List.of(survivor), 2);
@@ -324,24 +324,24 @@ class CaRotationTest {
     }
 
     /** Restarts both managers at once, so that they must recover the CA rotation's progress from disk. */
-    private List<FabricServer> restartAll(TestCluster cluster, List<FabricServer> managers) throws Exception {
-        managers.forEach(FabricServer::close);
-        CompletableFuture<FabricServer> second = CompletableFuture.supplyAsync(() -> {
+    private List<ManagerServer> restartAll(TestCluster cluster, List<ManagerServer> managers) throws Exception {
+        managers.forEach(ManagerServer::close);
+        CompletableFuture<ManagerServer> second = CompletableFuture.supplyAsync(() -> {
             try {
                 return cluster.run("m2");
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
         });
-        FabricServer first = cluster.run("m1");
+        ManagerServer first = cluster.run("m1");
         return List.of(first, second.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
     }
 
     @Test
     void rotationSurvivesFullRestartAtEachStep() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1");
-            List<FabricServer> managers =
+            ManagerServer first = cluster.init("m1");
+            List<ManagerServer> managers =
                     List.of(first, cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)));
             awaitFeatureLevel(managers);
             TestPeer peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(first, Role.PEER, 1));

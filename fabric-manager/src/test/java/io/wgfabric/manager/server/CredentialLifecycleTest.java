@@ -63,8 +63,8 @@ class CredentialLifecycleTest {
         Duration lifetime = Duration.ofSeconds(40);
         ServerEnvironment environment = TestCluster.environment().withCertificateLifetime(lifetime);
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1", environment);
-            FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), environment);
+            ManagerServer first = cluster.init("m1", environment);
+            ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), environment);
             Path directory = root.resolve("p1");
             TestPeer.join(directory, TestCluster.issueToken(first, Role.PEER, 1));
             List<Path> directories = List.of(
@@ -91,7 +91,7 @@ class CredentialLifecycleTest {
             }
             assertFalse(client.call("GET", "/v1/netmap", null, String.class).isEmpty());
             // A new connection to each manager shows that the managers' certificates were renewed too.
-            for (FabricServer server : List.of(first, second)) {
+            for (ManagerServer server : List.of(first, second)) {
                 String api = server.self().services() == null
                         ? ""
                         : server.self().services().api();
@@ -101,7 +101,7 @@ class CredentialLifecycleTest {
             }
             // Restart one manager to force new replication connections.
             second.close();
-            FabricServer restarted = cluster.run("m2", environment);
+            ManagerServer restarted = cluster.run("m2", environment);
             await().atMost(TIMEOUT)
                     .until(() -> restarted
                             .fabric()
@@ -119,7 +119,7 @@ class CredentialLifecycleTest {
     void peerRenewsCertificateThatExpiredDuringOutage() throws Exception {
         ServerEnvironment environment = TestCluster.environment().withCertificateLifetime(Duration.ofSeconds(15));
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer manager = cluster.init("m1", environment);
+            ManagerServer manager = cluster.init("m1", environment);
             Path directory = root.resolve("p1");
             TestPeer.join(directory, TestCluster.issueToken(manager, Role.PEER, 1));
             X509Certificate original = certificate(directory);
@@ -153,13 +153,13 @@ class CredentialLifecycleTest {
                 .plus(Duration.ofHours(1));
         ServerEnvironment defaults = TestCluster.environment();
         ServerEnvironment futureEnvironment = new ServerEnvironment(
-                TestFrontend.DEFAULT,
+                TestHttpServerSelector.DEFAULT,
                 defaults.logFactory(),
                 defaults.agentLauncher(),
                 futureClock,
                 defaults.progress());
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1");
+            ManagerServer first = cluster.init("m1");
             cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)).close();
             first.close();
             Path directory = DataDirectory.nodeDirectory(root.resolve("m1"));
@@ -167,14 +167,14 @@ class CredentialLifecycleTest {
             assertTrue(isExpired(certificate(directory), futureClock)
                     && isExpired(certificate(secondDirectory), futureClock));
 
-            CompletableFuture<FabricServer> secondStart = CompletableFuture.supplyAsync(() -> {
+            CompletableFuture<ManagerServer> secondStart = CompletableFuture.supplyAsync(() -> {
                 try {
                     return cluster.run("m2", futureEnvironment);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
             });
-            FabricServer restarted = cluster.run("m1", futureEnvironment);
+            ManagerServer restarted = cluster.run("m1", futureEnvironment);
             secondStart.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
 
             assertFalse(isExpired(certificate(directory), futureClock)
@@ -190,8 +190,8 @@ class CredentialLifecycleTest {
     @Test
     void otherManagerRejectsRemovedNode() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1");
-            FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+            ManagerServer first = cluster.init("m1");
+            ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
             Path directory = root.resolve("p1");
             TestPeer peer = TestPeer.join(directory, TestCluster.issueToken(first, Role.PEER, 1));
             NodeId peerId = peer.id();
@@ -215,8 +215,8 @@ class CredentialLifecycleTest {
     @Test
     void allManagersRejectRevokedOperator() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1");
-            FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+            ManagerServer first = cluster.init("m1");
+            ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
             OperatorCredential credential = OperatorCredential.generate();
             await().atMost(TIMEOUT)
                     .until(() -> first.fabric().view().cluster().orElseThrow().level() >= 2);
@@ -226,7 +226,7 @@ class CredentialLifecycleTest {
                             new Operator(credential.id(), "second", Operator.AccessLevel.VIEWER, credential.hash())));
             Path file = root.resolve("second.json");
             OperatorFile adminFile = OperatorFile.read(DataDirectory.operatorFile(root.resolve("m1")));
-            for (FabricServer server : List.of(first, second)) {
+            for (ManagerServer server : List.of(first, second)) {
                 String api = server.self().services() == null
                         ? ""
                         : server.self().services().api();
@@ -262,7 +262,7 @@ class CredentialLifecycleTest {
         }
     }
 
-    private static void submit(FabricServer server, Command command) {
+    private static void submit(ManagerServer server, Command command) {
         server.fabric()
                 .submit(Actor.system("test"), new RequestId(UUID.randomUUID().toString()), command)
                 .toCompletableFuture()

@@ -12,7 +12,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +34,7 @@ class MaliciousProposalTest {
     @SuppressWarnings("NullAway.Init")
     private Path root;
 
-    private static AuditEntry lastAuditEntry(FabricServer server) {
+    private static AuditEntry lastAuditEntry(ManagerServer server) {
         List<AuditEntry> audit =
                 server.fabric().freshView().toCompletableFuture().join().audit();
         return audit.get(audit.size() - 1);
@@ -53,16 +53,16 @@ class MaliciousProposalTest {
     @Test
     void auditsRealProposerAndRejectsMalformedEntry() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1");
-            FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+            ManagerServer first = cluster.init("m1");
+            ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
             await().atMost(TIMEOUT)
                     .until(() -> first.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
             await().atMost(TIMEOUT)
                     .until(() -> first.fabric().log().status().voters().size() == 2
                             && second.fabric().log().status().leader() != null);
-            boolean firstLeads = first.fabric().log().status().role() == LogStatus.Role.LEADER;
-            FabricServer leader = firstLeads ? first : second;
-            FabricServer attacker = firstLeads ? second : first;
+            boolean firstLeads = first.fabric().log().status().role() == RaftMemberStatus.Role.LEADER;
+            ManagerServer leader = firstLeads ? first : second;
+            ManagerServer attacker = firstLeads ? second : first;
             String leaderId = leader.self().id().text();
 
             attacker.fabric()

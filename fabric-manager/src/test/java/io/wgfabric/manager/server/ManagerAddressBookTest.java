@@ -3,7 +3,7 @@ package io.wgfabric.manager.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.manager.storage.DataDirectory.ManagerAddresses;
 import io.wgfabric.manager.storage.HostPort;
 import java.net.InetSocketAddress;
@@ -16,10 +16,10 @@ final class ManagerAddressBookTest {
     private static final NodeId SELF = NodeId.of(1);
     private static final NodeId OTHER = NodeId.of(2);
 
-    private static LogStatus status(Set<String> connected) {
-        return new LogStatus(
+    private static RaftMemberStatus status(Set<String> connected) {
+        return new RaftMemberStatus(
                 SELF.text(),
-                LogStatus.Role.FOLLOWER,
+                RaftMemberStatus.Role.FOLLOWER,
                 null,
                 1,
                 0,

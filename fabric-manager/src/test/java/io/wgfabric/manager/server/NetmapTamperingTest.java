@@ -75,7 +75,7 @@ class NetmapTamperingTest {
     private final RecordingBackend backend = new RecordingBackend();
 
     @SuppressWarnings("NullAway.Init")
-    private FabricServer server;
+    private ManagerServer server;
 
     @SuppressWarnings("NullAway.Init")
     private CompromisedManagerProxy proxy;
@@ -159,7 +159,7 @@ class NetmapTamperingTest {
                 0,
                 "wgf0",
                 false);
-        server = FabricServer.init(root.resolve("m1"), settings, TestCluster.pools(), TestCluster.environment());
+        server = ManagerServer.init(root.resolve("m1"), settings, TestCluster.pools(), TestCluster.environment());
         proxy = new CompromisedManagerProxy(new NodeStore(root.resolve("m1/node")), advertisedPort, upstreamPort);
         operator = ManagerApiClientFactory.forDataDirectory(root.resolve("m1"));
         operator.setManagers(List.of("127.0.0.1:" + upstreamPort));

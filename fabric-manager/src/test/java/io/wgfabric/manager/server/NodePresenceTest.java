@@ -43,14 +43,14 @@ class NodePresenceTest {
     private TestPeer peer;
 
     @SuppressWarnings("NullAway.Init")
-    private List<FabricServer> servers;
+    private List<ManagerServer> servers;
 
     @BeforeEach
     void start() throws IOException {
         cluster = new TestCluster(root);
-        FabricServer first = cluster.init("m1");
-        FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
-        FabricServer third = cluster.join("m3", TestCluster.issueToken(first, Role.MGMT, 1));
+        ManagerServer first = cluster.init("m1");
+        ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+        ManagerServer third = cluster.join("m3", TestCluster.issueToken(first, Role.MGMT, 1));
         servers = List.of(first, second, third);
         peer = TestPeer.join(root.resolve("peer"), TestCluster.issueToken(first, Role.PEER, 1));
         await().until(() -> third.fabric().view().node(peer.id()).isPresent()
@@ -62,13 +62,13 @@ class NodePresenceTest {
         cluster.close();
     }
 
-    private static List<String> api(FabricServer server) {
+    private static List<String> api(ManagerServer server) {
         ManagerEndpoints services = Objects.requireNonNull(server.self().services());
         return List.of(services.api());
     }
 
     /** Returns the peer's status as reported by one manager. */
-    private JsonNode peerRow(String manager, FabricServer server) throws IOException {
+    private JsonNode peerRow(String manager, ManagerServer server) throws IOException {
         ControlClient client = NodeClientFactory.of(
                 new NodeStore(DataDirectory.nodeDirectory(cluster.dataDirectory(manager))), api(server));
         return client.call("GET", "/v1/nodes/" + peer.id(), null, JsonNode.class);
@@ -86,7 +86,7 @@ class NodePresenceTest {
         return true;
     }
 
-    private void sendHeartbeat(FabricServer server) throws IOException {
+    private void sendHeartbeat(ManagerServer server) throws IOException {
         NodeClientFactory.of(new NodeStore(root.resolve("peer")), api(server))
                 .call(
                         "POST",
@@ -121,7 +121,7 @@ class NodePresenceTest {
         });
         String onlineSince = peerRow("m1", servers.get(0)).path("statusSince").asString();
         servers.get(2).close();
-        FabricServer restarted = cluster.run("m3");
+        ManagerServer restarted = cluster.run("m3");
 
         assertNotEquals("offline", peerRow("m3", restarted).path("status").asString());
         await().atMost(Duration.ofSeconds(30)).until(() -> {

@@ -63,7 +63,7 @@ class QuorumRecoveryTest {
         cluster.close();
     }
 
-    private static FabricView view(FabricServer server) {
+    private static FabricView view(ManagerServer server) {
         return server.fabric().view();
     }
 
@@ -88,9 +88,9 @@ class QuorumRecoveryTest {
     }
 
     /** Creates two managers and stops both. The second one is treated as lost. */
-    private FabricServer createTwoStoppedManagers() throws IOException {
-        FabricServer first = cluster.init("m1");
-        FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+    private ManagerServer createTwoStoppedManagers() throws IOException {
+        ManagerServer first = cluster.init("m1");
+        ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
         second.close();
         first.close();
         return first;
@@ -98,10 +98,10 @@ class QuorumRecoveryTest {
 
     @Test
     void recoversFromSingleSurvivorAndAcceptsNewManagers() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         String managerToken = TestCluster.issueToken(first, Role.MGMT, 2);
-        FabricServer second = cluster.join("m2", managerToken);
-        FabricServer third = cluster.join("m3", managerToken);
+        ManagerServer second = cluster.join("m2", managerToken);
+        ManagerServer third = cluster.join("m3", managerToken);
         TestPeer peer = TestPeer.join(root.resolve("peer"), TestCluster.issueToken(first, Role.PEER, 1));
         peer.acceptNetmap(peer.awaitNetmap());
         Revision revisionBefore = view(third).revision();
@@ -111,7 +111,7 @@ class QuorumRecoveryTest {
         third.close();
 
         Revision epochStart = recover("m3");
-        FabricServer restarted = cluster.run("m3");
+        ManagerServer restarted = cluster.run("m3");
 
         assertTrue(revisionBefore.isBefore(epochStart));
         assertEquals(2, view(restarted).stateVersion().epoch());
@@ -121,7 +121,7 @@ class QuorumRecoveryTest {
                         .filter(Node::isManager)
                         .map(node -> node.name().text())
                         .toList());
-        FabricServer fourth = cluster.join("m4", TestCluster.issueToken(restarted, Role.MGMT, 1));
+        ManagerServer fourth = cluster.join("m4", TestCluster.issueToken(restarted, Role.MGMT, 1));
         assertEquals(2, fourth.fabric().log().status().voters().size());
         Netmap latest = peer.acceptNetmap(peer.awaitNetmap());
         assertEquals(2, latest.epoch());
@@ -157,13 +157,13 @@ class QuorumRecoveryTest {
             assertTrue(plan.wasVoter());
             assertFalse(plan.inProgress());
         }
-        FabricServer second = startBoth();
+        ManagerServer second = startBoth();
 
         assertEquals(1, view(second).stateVersion().epoch());
     }
 
     /** Starts both managers concurrently, because neither can serve without the other. */
-    private FabricServer startBoth() throws Exception {
+    private ManagerServer startBoth() throws Exception {
         Thread starter = new Thread(() -> {
             try {
                 cluster.run("m1");
@@ -172,14 +172,14 @@ class QuorumRecoveryTest {
             }
         });
         starter.start();
-        FabricServer second = cluster.run("m2");
+        ManagerServer second = cluster.run("m2");
         starter.join();
         return second;
     }
 
     @Test
     void rejectsRecoveryWhileAnotherManagerIsReachable() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
         first.close();
 
@@ -225,7 +225,7 @@ class QuorumRecoveryTest {
             recovery.execute("another user", "another reason");
         }
 
-        FabricServer restarted = cluster.run("m1");
+        ManagerServer restarted = cluster.run("m1");
 
         assertEquals(2, view(restarted).stateVersion().epoch());
         List<AuditEntry> recoveries = view(restarted).audit().stream()
@@ -250,7 +250,7 @@ class QuorumRecoveryTest {
     void managerFromOldEpochFailsToStart() throws Exception {
         createTwoStoppedManagers();
         recover("m1");
-        FabricServer recovered = cluster.run("m1");
+        ManagerServer recovered = cluster.run("m1");
 
         String error = startupError("m2");
 
@@ -266,7 +266,7 @@ class QuorumRecoveryTest {
      */
     @Test
     void joinPersistsManagerAddressesBeforeOpeningLog() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         List<String> savedAddresses = new ArrayList<>();
         ReplicatedLogFactory recordingFactory = config -> {
             try {
@@ -286,10 +286,10 @@ class QuorumRecoveryTest {
 
     @Test
     void managerRemovedWhileDownFailsToStart() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         String token = TestCluster.issueToken(first, Role.MGMT, 2);
-        FabricServer second = cluster.join("m2", token);
-        FabricServer third = cluster.join("m3", token);
+        ManagerServer second = cluster.join("m2", token);
+        ManagerServer third = cluster.join("m3", token);
         third.close();
         second.fabric()
                 .submit(
@@ -309,7 +309,7 @@ class QuorumRecoveryTest {
      */
     @Test
     void managerWithMissingLogFailsToStart() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)).close();
         TestPeer.deleteRecursively(cluster.dataDirectory("m2").resolve("raft"));
 
@@ -323,16 +323,16 @@ class QuorumRecoveryTest {
 
     @Test
     void managerRejoinsWithNewIdAfterDiskLoss() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         String token = TestCluster.issueToken(first, Role.MGMT, 3);
         cluster.join("m2", token);
-        FabricServer third = cluster.join("m3", token);
+        ManagerServer third = cluster.join("m3", token);
         third.close();
         TestPeer.deleteRecursively(cluster.dataDirectory("m3"));
         ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
                 .call("DELETE", "/v1/nodes/m3", null, Void.class);
 
-        FabricServer restarted = cluster.join("m3", TestCluster.issueToken(first, Role.MGMT, 1));
+        ManagerServer restarted = cluster.join("m3", TestCluster.issueToken(first, Role.MGMT, 1));
 
         assertNotEquals(third.self().id(), restarted.self().id());
         assertEquals(new NodeName("m3"), restarted.self().name());
@@ -346,7 +346,8 @@ class QuorumRecoveryTest {
         cluster.run("m1");
 
         IOException error = assertThrows(
-                IOException.class, () -> FabricServer.run(copy, TestCluster.settings("m1"), TestCluster.environment()));
+                IOException.class,
+                () -> ManagerServer.run(copy, TestCluster.settings("m1"), TestCluster.environment()));
 
         assertTrue(singleLineMessage(error).contains("is a copy of its data directory"));
     }
@@ -370,10 +371,10 @@ class QuorumRecoveryTest {
 
     @Test
     void joinPersistsCurrentEpoch() throws Exception {
-        FabricServer first = cluster.init("m1");
+        ManagerServer first = cluster.init("m1");
         first.close();
         recover("m1");
-        FabricServer restarted = cluster.run("m1");
+        ManagerServer restarted = cluster.run("m1");
         cluster.join("m2", TestCluster.issueToken(restarted, Role.MGMT, 1)).close();
 
         try (DataDirectory directory = DataDirectory.open(cluster.dataDirectory("m2"))) {

@@ -22,8 +22,8 @@ import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.crypto.NodeIdentity;
-import io.wgfabric.core.log.InProcessLog;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand;
@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 class ReplicationAuthorizerTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
 
-    private final ReplicatedFabric fabric = ReplicatedFabric.open(new InProcessLog(), InstantSource.system());
+    private final ReplicatedFabric fabric = ReplicatedFabric.open(new InMemoryReplicatedLog(), InstantSource.system());
     private int requests;
 
     @BeforeEach
@@ -98,8 +98,8 @@ class ReplicationAuthorizerTest {
     }
 
     /** Returns a fake log that reports only the given role. */
-    private static ReplicatedLog fakeLog(LogStatus.Role role) {
-        LogStatus status = new LogStatus("x", role, null, 1, 0, 0, new TreeSet<>(), Set.of());
+    private static ReplicatedLog fakeLog(RaftMemberStatus.Role role) {
+        RaftMemberStatus status = new RaftMemberStatus("x", role, null, 1, 0, 0, new TreeSet<>(), Set.of());
         return (ReplicatedLog) Proxy.newProxyInstance(
                 ReplicationAuthorizerTest.class.getClassLoader(),
                 new Class<?>[] {ReplicatedLog.class},
@@ -107,7 +107,7 @@ class ReplicationAuthorizerTest {
     }
 
     /** Returns the authorizer of a manager that has just started. */
-    private ReplicationAuthorizer newAuthorizer(LogStatus.Role role) {
+    private ReplicationAuthorizer newAuthorizer(RaftMemberStatus.Role role) {
         ReplicationAuthorizer authorizer = new ReplicationAuthorizer();
         authorizer.update(fakeLog(role), fabric.view());
         return authorizer;
@@ -125,7 +125,7 @@ class ReplicationAuthorizerTest {
     void deniesPeerOverlayAddresses() throws Exception {
         joinPeer(11, null, "192.0.2.9");
         joinPeer(12, Address.parse("10.0.200.7"), "192.0.2.9");
-        ReplicationAuthorizer authorizer = newAuthorizer(LogStatus.Role.LEADER);
+        ReplicationAuthorizer authorizer = newAuthorizer(RaftMemberStatus.Role.LEADER);
 
         assertTrue(authorizer.isAllowedSource(overlayAddress(2)));
         assertFalse(authorizer.isAllowedSource(overlayAddress(11)));
@@ -144,7 +144,7 @@ class ReplicationAuthorizerTest {
                         new NodeEndpoints(List.of(Address.parse("10.0.200.7")), 51820, 51821),
                         new ManagerEndpoints("m:7443", "m:7800")));
         assertTrue(
-                newAuthorizer(LogStatus.Role.LEADER).isAllowedSource(overlayAddress(12)),
+                newAuthorizer(RaftMemberStatus.Role.LEADER).isAllowedSource(overlayAddress(12)),
                 "a manager's underlay address should be allowed");
     }
 
@@ -176,11 +176,11 @@ class ReplicationAuthorizerTest {
     @Test
     void deniesRemovedManagerEvenRightAfterStartup() {
         submit(new Command.RemoveNode(NodeId.of(3), "test"));
-        ReplicationAuthorizer follower = newAuthorizer(LogStatus.Role.FOLLOWER);
+        ReplicationAuthorizer follower = newAuthorizer(RaftMemberStatus.Role.FOLLOWER);
         assertAllowed(true, follower, 1);
         assertAllowed(false, follower, 3);
         assertAllowed(true, follower, 9); // the local state may be stale, so this manager may have joined since
-        assertAllowed(false, newAuthorizer(LogStatus.Role.LEADER), 9);
+        assertAllowed(false, newAuthorizer(RaftMemberStatus.Role.LEADER), 9);
         assertTrue(
                 new ReplicationAuthorizer().isAllowed(NodeId.of(1).text()),
                 "any manager should be allowed before the state is loaded");
@@ -190,8 +190,8 @@ class ReplicationAuthorizerTest {
     @Test
     void deniesQuarantinedManagerUntilReleased() {
         submit(new Command.QuarantineNode(NodeId.of(2), "test"));
-        assertAllowed(false, newAuthorizer(LogStatus.Role.FOLLOWER), 2);
+        assertAllowed(false, newAuthorizer(RaftMemberStatus.Role.FOLLOWER), 2);
         submit(new Command.ReleaseNode(NodeId.of(2)));
-        assertAllowed(true, newAuthorizer(LogStatus.Role.FOLLOWER), 2);
+        assertAllowed(true, newAuthorizer(RaftMemberStatus.Role.FOLLOWER), 2);
     }
 }

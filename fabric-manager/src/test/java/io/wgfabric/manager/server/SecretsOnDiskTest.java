@@ -39,8 +39,8 @@ class SecretsOnDiskTest {
     @Test
     void onlyKeyFileContainsPlaintextSecrets() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1");
-            FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+            ManagerServer first = cluster.init("m1");
+            ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
             ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
                     .call("PUT", "/v1/mesh/preshared-keys", Map.of("on", true), JsonNode.class);
             registerSecrets(cluster, first, "first ");
@@ -61,8 +61,8 @@ class SecretsOnDiskTest {
         }
     }
 
-    private static void snapshot(FabricServer... servers) throws IOException {
-        for (FabricServer server : servers) {
+    private static void snapshot(ManagerServer... servers) throws IOException {
+        for (ManagerServer server : servers) {
             server.fabric().log().snapshot().toCompletableFuture().join();
         }
     }
@@ -72,7 +72,7 @@ class SecretsOnDiskTest {
                 .sealingKey();
     }
 
-    private void registerSecrets(TestCluster cluster, FabricServer server, String prefix) throws IOException {
+    private void registerSecrets(TestCluster cluster, ManagerServer server, String prefix) throws IOException {
         byte[] sealingKey = key(cluster, "m1");
         scanner.register(prefix + "sealing key", sealingKey);
         SecretCipher sealer = new SecretCipher(sealingKey);

@@ -38,7 +38,7 @@ class SigningKeyRolloverTest {
                 admin.call("POST", "/v1/signing-keys/" + key.text() + "/retire", Map.of("generation", 1), String.class);
     }
 
-    private static void awaitActive(List<FabricServer> servers, SigningKeyType key, int generation) {
+    private static void awaitActive(List<ManagerServer> servers, SigningKeyType key, int generation) {
         await().atMost(TIMEOUT)
                 .until(() -> servers.stream()
                         .allMatch(server -> server.fabric()
@@ -51,8 +51,8 @@ class SigningKeyRolloverTest {
     @Test
     void oldTokensStayValidUntilKeyIsRetired() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1");
-            FabricServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+            ManagerServer first = cluster.init("m1");
+            ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
             ControlClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
             String oldToken = TestCluster.issueToken(first, Role.PEER, 0);
             rotate(admin, SigningKeyType.TOKEN);
@@ -75,7 +75,7 @@ class SigningKeyRolloverTest {
     @Test
     void offlinePeerFollowsNetmapKeyRotation() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1");
+            ManagerServer first = cluster.init("m1");
             TestPeer onlinePeer = TestPeer.join(root.resolve("there"), TestCluster.issueToken(first, Role.PEER, 1));
             TestPeer offlinePeer = TestPeer.join(root.resolve("away"), TestCluster.issueToken(first, Role.PEER, 1));
             String oldSignedNetmap = onlinePeer.awaitNetmap();
@@ -99,7 +99,7 @@ class SigningKeyRolloverTest {
     @Test
     void restartedManagerSignsWithNewKeys() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer first = cluster.init("m1");
+            ManagerServer first = cluster.init("m1");
             ControlClient admin = ManagerApiClientFactory.forOperator(DataDirectory.operatorFile(root.resolve("m1")));
             rotate(admin, SigningKeyType.TOKEN);
             rotate(admin, SigningKeyType.CONFIG);
@@ -107,7 +107,7 @@ class SigningKeyRolloverTest {
             awaitActive(List.of(first), SigningKeyType.CONFIG, 2);
             first.close();
 
-            FabricServer restarted = cluster.run("m1");
+            ManagerServer restarted = cluster.run("m1");
             TestPeer peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(restarted, Role.PEER, 1));
             assertEquals(2, peer.acceptNetmap(peer.awaitNetmap()).members().size());
         }

@@ -48,7 +48,7 @@ final class StolenCaAttacker {
     }
 
     /** Extracts the active CA key using a manager's data directory. */
-    static StolenCaAttacker steal(FabricServer server, Path dataDirectory) throws IOException {
+    static StolenCaAttacker steal(ManagerServer server, Path dataDirectory) throws IOException {
         byte[] sealingKey = SealingKeyFile.open(dataDirectory.resolve("sealing.key"), PassphraseProvider.NONE)
                 .sealingKey();
         ClusterKeyring keyring = ClusterKeyring.open(server.fabric().view(), new SecretCipher(sealingKey));
@@ -69,7 +69,7 @@ final class StolenCaAttacker {
                 new ReloadableKeyManager(privateKey, certificate, TrustBundle.of(ca.certificate())), trust);
     }
 
-    private static boolean canAccessApi(SSLContext tls, FabricServer server) {
+    private static boolean canAccessApi(SSLContext tls, ManagerServer server) {
         try {
             new ControlClient(tls, List.of("127.0.0.1:" + server.settings().port()), null)
                     .call("GET", "/v1/netmap", null, String.class);
@@ -83,18 +83,18 @@ final class StolenCaAttacker {
     }
 
     /** Returns whether a manager serves the netmap to the attacker. */
-    boolean canAccessApi(FabricServer server, TrustBundle trustBundle) {
+    boolean canAccessApi(ManagerServer server, TrustBundle trustBundle) {
         return canAccessApi(tls(trustBundle), server);
     }
 
     /** Returns whether a manager serves the netmap to the holder of a genuine certificate from the old CA. */
     boolean canAccessApi(
-            FabricServer server, PrivateKey privateKey, X509Certificate certificate, TrustBundle trustBundle) {
+            ManagerServer server, PrivateKey privateKey, X509Certificate certificate, TrustBundle trustBundle) {
         return canAccessApi(tls(privateKey, certificate, trustBundle), server);
     }
 
     /** Returns whether a manager accepts the attacker on its replication port. */
-    boolean canReplicate(FabricServer server, TrustBundle trustBundle) throws IOException {
+    boolean canReplicate(ManagerServer server, TrustBundle trustBundle) throws IOException {
         try (Socket socket = tls(trustBundle)
                 .getSocketFactory()
                 .createSocket(

@@ -1,9 +1,9 @@
 package io.wgfabric.manager.rest;
 
-import io.wgfabric.core.log.LogException;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.core.log.ReplicatedLog;
+import io.wgfabric.core.log.ReplicatedLogException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 /** Wraps a real log so that tests can fake its status, a quorum loss or a halt. */
 public final class FaultInjectingLog implements ReplicatedLog {
     private final ReplicatedLog delegate;
-    private volatile UnaryOperator<LogStatus> statusOverride = UnaryOperator.identity();
+    private volatile UnaryOperator<RaftMemberStatus> statusOverride = UnaryOperator.identity();
     private volatile @Nullable Replica replica;
-    private volatile @Nullable LogException failure;
+    private volatile @Nullable ReplicatedLogException failure;
     private final AtomicInteger rejectionCount = new AtomicInteger();
 
     public FaultInjectingLog(ReplicatedLog delegate) {
@@ -25,7 +25,7 @@ public final class FaultInjectingLog implements ReplicatedLog {
     }
 
     /** Applies the function to the log's status from now on. */
-    void overrideStatus(UnaryOperator<LogStatus> override) {
+    void overrideStatus(UnaryOperator<RaftMemberStatus> override) {
         statusOverride = override;
     }
 
@@ -36,14 +36,14 @@ public final class FaultInjectingLog implements ReplicatedLog {
 
     /** Freezes the log's status with no leader, so that it also misses voter changes. */
     public void fallBehind() {
-        LogStatus last = withoutLeader(delegate.status());
+        RaftMemberStatus last = withoutLeader(delegate.status());
         overrideStatus(actual -> last);
     }
 
-    private static LogStatus withoutLeader(LogStatus actual) {
-        return new LogStatus(
+    private static RaftMemberStatus withoutLeader(RaftMemberStatus actual) {
+        return new RaftMemberStatus(
                 actual.self(),
-                LogStatus.Role.FOLLOWER,
+                RaftMemberStatus.Role.FOLLOWER,
                 null,
                 actual.term(),
                 actual.commitIndex(),
@@ -55,7 +55,7 @@ public final class FaultInjectingLog implements ReplicatedLog {
     /** Makes the log fail requests as if it had been without a leader for a long time. */
     public void loseQuorum(String message) {
         loseLeader();
-        failure = LogException.noQuorum(message);
+        failure = ReplicatedLogException.noQuorum(message);
     }
 
     /** Ends the simulated loss of the leader or quorum. */
@@ -70,7 +70,7 @@ public final class FaultInjectingLog implements ReplicatedLog {
     }
 
     private <T> @Nullable CompletionStage<T> injectedFailure() {
-        LogException current = failure;
+        ReplicatedLogException current = failure;
         if (current != null) {
             rejectionCount.incrementAndGet();
         }
@@ -105,7 +105,7 @@ public final class FaultInjectingLog implements ReplicatedLog {
     }
 
     @Override
-    public LogStatus status() {
+    public RaftMemberStatus status() {
         return statusOverride.apply(delegate.status());
     }
 

@@ -32,7 +32,7 @@ import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.log.InProcessLog;
+import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.manager.PresharedKeyIssuer;
@@ -49,9 +49,9 @@ import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.auth.PermissiveClientTrustManager;
-import io.wgfabric.manager.server.HttpFrontend;
+import io.wgfabric.manager.server.ManagerHttpServer;
 import io.wgfabric.manager.server.TestCluster;
-import io.wgfabric.manager.server.TestFrontend;
+import io.wgfabric.manager.server.TestHttpServerSelector;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.security.KeyPair;
@@ -73,7 +73,7 @@ final class TestManager implements AutoCloseable {
 
     final AdjustableClock clock = new AdjustableClock();
     private final Instant startedAt = clock.instant();
-    final FaultInjectingLog log = new FaultInjectingLog(new InProcessLog());
+    final FaultInjectingLog log = new FaultInjectingLog(new InMemoryReplicatedLog());
     final RestApiContext context;
     final SSLContext managerTls;
     final OperatorCredential operator = OperatorCredential.generate();
@@ -84,10 +84,10 @@ final class TestManager implements AutoCloseable {
     record JoinedNode(NodeId id, String name, KeyPair keyPair, SSLContext tls, JoinResponse joinResponse) {}
 
     private TestManager(AccessLevel access, Duration stallTimeout, int burst) {
-        this(access, stallTimeout, burst, TestFrontend.DEFAULT);
+        this(access, stallTimeout, burst, TestHttpServerSelector.DEFAULT);
     }
 
-    private TestManager(AccessLevel access, Duration stallTimeout, int burst, HttpFrontend frontend) {
+    private TestManager(AccessLevel access, Duration stallTimeout, int burst, ManagerHttpServer frontend) {
         ClusterId cluster = ClusterId.of(RANDOM.nextLong());
         NodeId self = NodeId.of(RANDOM.nextLong());
         byte[] sealingKey = SecretCipher.generateKey();
@@ -151,7 +151,7 @@ final class TestManager implements AutoCloseable {
     }
 
     static TestManager start() {
-        return new TestManager(AccessLevel.ADMIN, NetmapBroadcaster.STALL_TIMEOUT, UNLIMITED);
+        return new TestManager(AccessLevel.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
     }
 
     /**
@@ -160,7 +160,7 @@ final class TestManager implements AutoCloseable {
      * @param access the role of the manager's only operator
      */
     static TestManager start(AccessLevel access) {
-        return new TestManager(access, NetmapBroadcaster.STALL_TIMEOUT, UNLIMITED);
+        return new TestManager(access, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
     }
 
     static TestManager start(Duration stallTimeout) {
@@ -173,11 +173,11 @@ final class TestManager implements AutoCloseable {
      * @param burst the total number of unauthenticated requests allowed; the limit never refills
      */
     static TestManager start(int burst) {
-        return new TestManager(AccessLevel.ADMIN, NetmapBroadcaster.STALL_TIMEOUT, burst);
+        return new TestManager(AccessLevel.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, burst);
     }
 
-    static TestManager start(HttpFrontend frontend) {
-        return new TestManager(AccessLevel.ADMIN, NetmapBroadcaster.STALL_TIMEOUT, UNLIMITED, frontend);
+    static TestManager start(ManagerHttpServer frontend) {
+        return new TestManager(AccessLevel.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED, frontend);
     }
 
     ClusterTrustManager trust() {

@@ -48,7 +48,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     private final Path root;
-    private final List<FabricServer> servers = new ArrayList<>();
+    private final List<ManagerServer> servers = new ArrayList<>();
 
     public TestCluster(Path root) {
         this.root = root;
@@ -82,7 +82,8 @@ public final class TestCluster implements AutoCloseable {
 
     private static ServerEnvironment environment(ReplicatedLogFactory logFactory, InstantSource clock) {
         // With a one-hour lifetime, certificates are renewed within a second of a CA change instead of half a minute.
-        return new ServerEnvironment(TestFrontend.DEFAULT, logFactory, new FailingAgentLauncher(), clock, line -> {})
+        return new ServerEnvironment(
+                        TestHttpServerSelector.DEFAULT, logFactory, new FailingAgentLauncher(), clock, line -> {})
                 .withCertificateLifetime(Duration.ofHours(1));
     }
 
@@ -119,42 +120,42 @@ public final class TestCluster implements AutoCloseable {
         return List.of(Prefix.parse("10.0.0.0/16"), Prefix.parse("fd00::/64"));
     }
 
-    public FabricServer init(String name) throws IOException {
+    public ManagerServer init(String name) throws IOException {
         return init(name, environment());
     }
 
     /** Bootstraps a cluster whose first manager uses the given clock. */
-    public FabricServer init(String name, InstantSource clock) throws IOException {
+    public ManagerServer init(String name, InstantSource clock) throws IOException {
         return init(name, environment(ReplicatedLogFactory::jgroups, clock));
     }
 
-    FabricServer init(String name, ServerEnvironment environment) throws IOException {
-        return track(FabricServer.init(dataDirectory(name), settings(name), pools(), environment));
+    ManagerServer init(String name, ServerEnvironment environment) throws IOException {
+        return track(ManagerServer.init(dataDirectory(name), settings(name), pools(), environment));
     }
 
-    public FabricServer join(String name, String token) throws IOException {
+    public ManagerServer join(String name, String token) throws IOException {
         return join(name, token, environment());
     }
 
-    FabricServer join(String name, String token, ServerEnvironment environment) throws IOException {
-        return track(FabricServer.join(dataDirectory(name), settings(name), token, environment));
+    ManagerServer join(String name, String token, ServerEnvironment environment) throws IOException {
+        return track(ManagerServer.join(dataDirectory(name), settings(name), token, environment));
     }
 
-    FabricServer run(String name) throws IOException {
+    ManagerServer run(String name) throws IOException {
         return run(name, environment());
     }
 
-    FabricServer run(String name, ServerEnvironment environment) throws IOException {
-        return track(FabricServer.run(dataDirectory(name), FabricServer.settings(dataDirectory(name)), environment));
+    ManagerServer run(String name, ServerEnvironment environment) throws IOException {
+        return track(ManagerServer.run(dataDirectory(name), ManagerServer.settings(dataDirectory(name)), environment));
     }
 
-    private FabricServer track(FabricServer server) {
+    private ManagerServer track(ManagerServer server) {
         servers.add(server);
         return server;
     }
 
     /** Issues a join token, valid for one hour, on the given manager. */
-    public static String issueToken(FabricServer server, Role role, int uses) {
+    public static String issueToken(ManagerServer server, Role role, int uses) {
         return server.tokens()
                 .issue(
                         Actor.system("test"),
@@ -167,6 +168,6 @@ public final class TestCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        servers.forEach(FabricServer::close);
+        servers.forEach(ManagerServer::close);
     }
 }

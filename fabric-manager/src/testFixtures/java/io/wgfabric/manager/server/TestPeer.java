@@ -122,7 +122,7 @@ final class TestPeer {
     }
 
     /** Returns a copy of a netmap with the given version (epoch and revision), signed with the cluster's key. */
-    static String signNetmap(FabricServer server, byte[] sealingKey, Netmap template, long epoch, Revision revision) {
+    static String signNetmap(ManagerServer server, byte[] sealingKey, Netmap template, long epoch, Revision revision) {
         return ClusterKeyring.open(server.fabric().view(), new SecretCipher(sealingKey))
                 .signer()
                 .sign(new Netmap(

@@ -147,7 +147,7 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
                     in.getAttribute(SslSessionData.ATTRIBUTE) instanceof SslSessionData tls
                             ? tls.peerCertificates()
                             : null,
-                    ConnectionGuard.of(in));
+                    ConnectionLimitEnforcer.of(in));
         }
 
         /**

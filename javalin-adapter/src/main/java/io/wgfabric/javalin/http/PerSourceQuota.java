@@ -1,6 +1,6 @@
 package io.wgfabric.javalin.http;
 
-import io.wgfabric.core.ratelimit.SourceAddresses;
+import io.wgfabric.core.ratelimit.ClientIpNormalizer;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -22,7 +22,7 @@ final class PerSourceQuota {
      * @return false, with nothing reserved, if a limit would be exceeded
      */
     synchronized boolean tryAcquire(String address, int amount) {
-        String source = SourceAddresses.normalize(address);
+        String source = ClientIpNormalizer.normalize(address);
         int sourceUsage = counts.getOrDefault(source, 0);
         if (amount > totalLimit - total || amount > perSourceLimit - sourceUsage) {
             return false;
@@ -36,7 +36,7 @@ final class PerSourceQuota {
     synchronized void release(String address, int amount) {
         total -= amount;
         counts.computeIfPresent(
-                SourceAddresses.normalize(address), (source, count) -> count == amount ? null : count - amount);
+                ClientIpNormalizer.normalize(address), (source, count) -> count == amount ? null : count - amount);
     }
 
     synchronized int totalUsage() {

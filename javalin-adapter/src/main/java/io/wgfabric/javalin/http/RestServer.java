@@ -5,7 +5,7 @@ import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.rest.RestService;
-import io.wgfabric.manager.server.HttpFrontend;
+import io.wgfabric.manager.server.ManagerHttpServer;
 import io.wgfabric.manager.server.PortChecker;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
@@ -30,7 +30,7 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 /** The HTTP server of a standalone manager. It supports only TLS 1.3, and negotiates HTTP/2 or HTTP/1.1 with ALPN. */
 public final class RestServer implements AutoCloseable {
     /** The frontend that starts this server on the address and port in a manager's settings. */
-    public static final HttpFrontend FRONTEND = frontend(ConnectionLimits.DEFAULT);
+    public static final ManagerHttpServer FRONTEND = frontend(ConnectionLimits.DEFAULT);
 
     private static final int MAX_THREADS = 64;
     private static final int MIN_THREADS = 4;
@@ -48,8 +48,8 @@ public final class RestServer implements AutoCloseable {
     }
 
     /** Returns a frontend like {@link #FRONTEND} with the given limits. */
-    public static HttpFrontend frontend(ConnectionLimits limits) {
-        return new HttpFrontend() {
+    public static ManagerHttpServer frontend(ConnectionLimits limits) {
+        return new ManagerHttpServer() {
             @Override
             public void check(ServerSettings settings) throws IOException {
                 PortChecker.checkApiPort(settings);
@@ -72,8 +72,8 @@ public final class RestServer implements AutoCloseable {
 
     private static RestServer start(
             RestService service, SSLContext tls, InetSocketAddress address, ConnectionLimits limits) {
-        ConnectionGuard guard =
-                new ConnectionGuard(new JettyHandler("", service, limits, service::reject), limits, service);
+        ConnectionLimitEnforcer guard =
+                new ConnectionLimitEnforcer(new JettyHandler("", service, limits, service::reject), limits, service);
         service.registerUnauthenticatedGauge(guard::unauthenticatedCount);
         Javalin javalin = Javalin.create(config -> {
             config.startup.showJavalinBanner = false;

@@ -289,13 +289,13 @@ class NetmapStreamResourceTest {
         addPeers(100);
         TestManager.JoinedNode peer = manager.join("watching");
         List<TestRestClient> clients = new ArrayList<>(List.of(manager.clientFor(peer)));
-        while (clients.size() * NetmapBroadcaster.MAX_STREAMS_PER_NODE < 100) {
+        while (clients.size() * NetmapUpdateSender.MAX_STREAMS_PER_NODE < 100) {
             clients.add(manager.clientFor(manager.join("also" + clients.size())));
         }
         List<WatchReader> watches = new ArrayList<>();
         try {
             for (TestRestClient client : clients) {
-                for (int i = 0; i < NetmapBroadcaster.MAX_STREAMS_PER_NODE; i++) {
+                for (int i = 0; i < NetmapUpdateSender.MAX_STREAMS_PER_NODE; i++) {
                     watches.add(new WatchReader(client));
                 }
             }
@@ -334,7 +334,7 @@ class NetmapStreamResourceTest {
         TestRestClient client = manager.clientFor(manager.join("greedy"));
         List<WatchReader> watches = new ArrayList<>();
         try {
-            for (int i = 0; i <= NetmapBroadcaster.MAX_STREAMS_PER_NODE; i++) {
+            for (int i = 0; i <= NetmapUpdateSender.MAX_STREAMS_PER_NODE; i++) {
                 watches.add(new WatchReader(client));
                 watches.get(i).nextNetmap();
             }
@@ -344,7 +344,7 @@ class NetmapStreamResourceTest {
                 }
             });
             watches.get(1).next("ping");
-            watches.get(NetmapBroadcaster.MAX_STREAMS_PER_NODE).next("ping");
+            watches.get(NetmapUpdateSender.MAX_STREAMS_PER_NODE).next("ping");
         } finally {
             for (WatchReader watch : watches) {
                 watch.close();

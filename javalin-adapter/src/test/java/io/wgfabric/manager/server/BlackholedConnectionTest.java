@@ -91,7 +91,7 @@ class BlackholedConnectionTest {
     @Test
     void clientReconnectsAfterOneTimeout() throws Exception {
         try (TestCluster cluster = new TestCluster(root)) {
-            FabricServer manager = cluster.init("m1");
+            ManagerServer manager = cluster.init("m1");
             TestPeer peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(manager, Role.PEER, 1));
             try (BlackholeProxy proxy = new BlackholeProxy(manager.settings().port())) {
                 ControlClient client = NodeClientFactory.of(peer.store(), List.of(proxy.address()));

@@ -17,11 +17,11 @@ import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
-import io.wgfabric.core.netmap.DigestedNetmap;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.NetmapVerifier;
+import io.wgfabric.core.netmap.NetmapWithDigest;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
 import java.nio.ByteBuffer;
@@ -97,7 +97,7 @@ class NativeCryptoInstallerTest {
         assertEquals(netmap, verifier.verify(signed));
 
         Netmap empty = new Netmap(CLUSTER, 1, new Revision(0), Netmap.DEFAULT_MTU, netmap.pools(), List.of());
-        String delta = signer.sign(NetmapDelta.between(DigestedNetmap.of(empty), DigestedNetmap.of(netmap)))
+        String delta = signer.sign(NetmapDelta.between(NetmapWithDigest.of(empty), NetmapWithDigest.of(netmap)))
                 .line();
         assertTrue(
                 delta.length() > 1 << 20,

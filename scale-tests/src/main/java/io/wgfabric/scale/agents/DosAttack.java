@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A denial-of-service attack that runs {@link AttackerMain} in a child process until closed. The process has the lowest
+ * A denial-of-service attack that runs {@link DosAttackerMain} in a child process until closed. The process has the lowest
  * CPU priority, because real attackers use their own machines and take no CPU time from managers or legitimate agents.
  */
 final class DosAttack implements AutoCloseable {
@@ -115,7 +115,7 @@ final class DosAttack implements AutoCloseable {
                 config.maliciousOperator() ? operatorFile.toString() : NO_FILE));
         arguments.addAll(managers.apiAddresses());
         List<String> command = new ArrayList<>(List.of("nice", "-n", "19"));
-        command.addAll(JvmCommands.forMainClass(List.of("-Xmx2g"), AttackerMain.class, arguments));
+        command.addAll(JvmCommands.forMainClass(List.of("-Xmx2g"), DosAttackerMain.class, arguments));
         Path output = directory.resolve("strikes.txt");
         // The attacker process exits when its standard input is closed.
         DosAttack attack = new DosAttack(

@@ -60,7 +60,7 @@ final class SimulatedAgent {
     private final SharedHttp2Client httpClient;
     private final SslContextFactory.Client sslContextFactory;
     private final ScheduledExecutorService scheduler;
-    private final AgentCounters counters;
+    private final SimulatedAgentCounters counters;
     private final List<Future<?>> tasks = new CopyOnWriteArrayList<>();
 
     private volatile NetmapVersion netmapVersion;
@@ -90,7 +90,7 @@ final class SimulatedAgent {
             List<String> managers,
             SharedHttp2Client httpClient,
             ScheduledExecutorService scheduler,
-            AgentCounters counters) {
+            SimulatedAgentCounters counters) {
         this.joinedNode = joinedNode;
         this.managers = List.copyOf(managers);
         this.httpClient = httpClient;

@@ -6,7 +6,7 @@ import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.scale.report.LatencySeries;
 import io.wgfabric.scale.report.LoadTestReport;
-import io.wgfabric.scale.report.NodeEvent;
+import io.wgfabric.scale.report.NodeTimelineEvent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -37,7 +37,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
     private final ScheduledExecutorService scheduler =
             Executors.newScheduledThreadPool(2, SimulatedAgentFleet::newDaemonThread);
     private final List<SimulatedAgent> agents = Collections.synchronizedList(new ArrayList<>());
-    private final AgentCounters counters = new AgentCounters();
+    private final SimulatedAgentCounters counters = new SimulatedAgentCounters();
     private int changeCount;
 
     SimulatedAgentFleet(List<String> managers, LoadTestReport report) {
@@ -51,7 +51,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
         return thread;
     }
 
-    AgentCounters counters() {
+    SimulatedAgentCounters counters() {
         return counters;
     }
 
@@ -90,14 +90,14 @@ final class SimulatedAgentFleet implements AutoCloseable {
 
     private void join(int index, String token, CountDownLatch firstMessages) {
         String name = "light-" + (index + 1);
-        report.recordEvent(NodeEvent.EventType.STARTED, name);
+        report.recordEvent(NodeTimelineEvent.EventType.STARTED, name);
         long start = System.nanoTime();
         List<String> managerOrder = new ArrayList<>(managers);
         Collections.rotate(managerOrder, index % managers.size());
         JoinedNode joinedNode = JoinedNode.join(
                 name, token, managerOrder, JoinedNode.endpoints(index, FIRST_PORT), index % VERIFY_ONE_IN == 0);
         report.series("join: key generation to certificate").recordSince(start);
-        report.recordEvent(NodeEvent.EventType.JOINED, name);
+        report.recordEvent(NodeTimelineEvent.EventType.JOINED, name);
         SimulatedAgent agent = new SimulatedAgent(joinedNode, managerOrder, httpClient, scheduler, counters);
         agents.add(agent);
         LatencySeries series = report.series("join: key generation to first watch message");

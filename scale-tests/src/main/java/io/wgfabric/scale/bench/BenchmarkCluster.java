@@ -2,10 +2,10 @@ package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.bench.member.BenchmarkCertificateAuthority;
+import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
 import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
 import io.wgfabric.scale.bench.member.EtcdClient;
-import io.wgfabric.scale.bench.member.MemberConfig;
 import io.wgfabric.scale.bench.member.UpstreamRaftMemberMain;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
@@ -52,7 +52,7 @@ final class BenchmarkCluster implements AutoCloseable {
         cluster = builder.withEmbeddedApp("", (self, addresses) -> {
                     int index = addresses.indexOf(self.address());
                     try {
-                        ca.issue(MemberConfig.id(index), self.address().toString());
+                        ca.issue(BenchmarkMemberConfig.id(index), self.address().toString());
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
@@ -73,15 +73,17 @@ final class BenchmarkCluster implements AutoCloseable {
             throws IOException {
         BenchmarkCluster members = new BenchmarkCluster(run, builder, false, (index, dataDirectory, addresses, ca) -> {
             List<InetSocketAddress> peers = addresses.stream()
-                    .map(address -> MemberConfig.parseAddress(address + ":" + PEER_PORT))
+                    .map(address -> BenchmarkMemberConfig.parseAddress(address + ":" + PEER_PORT))
                     .toList();
-            InetSocketAddress clientAddress = MemberConfig.parseAddress(addresses.get(index) + ":" + CLIENT_PORT);
+            InetSocketAddress clientAddress =
+                    BenchmarkMemberConfig.parseAddress(addresses.get(index) + ":" + CLIENT_PORT);
             return JvmCommands.forMainClass(
                     List.of("-Xms512m", "-Xmx512m", "-Djava.net.preferIPv4Stack=true"),
                     mainClass,
-                    new MemberConfig(peers, index, clientAddress, dataDirectory, ca.directory()).toArguments());
+                    new BenchmarkMemberConfig(peers, index, clientAddress, dataDirectory, ca.directory())
+                            .toArguments());
         });
-        if (mainClass != UpstreamRaftMemberMain.class && mainClass != EmbeddedManagerMain.class) {
+        if (mainClass != UpstreamRaftMemberMain.class && mainClass != JoinBenchmarkManagerMain.class) {
             members.node(0)
                     .machine()
                     .sh("\"$@\"", JvmCommands.forMainClass(BenchmarkCluster.class, members.clientAddresses()));
@@ -93,11 +95,11 @@ final class BenchmarkCluster implements AutoCloseable {
     static BenchmarkCluster startEtcd(BenchmarkRun run, FabricCluster.Builder builder) throws IOException {
         DebianPackages.ensureInstalled(Map.of(ETCD, "etcd-server"), line -> BenchmarkRun.print("%s", line));
         return new BenchmarkCluster(run, builder, true, (index, dataDirectory, addresses, ca) -> {
-            String name = MemberConfig.id(index);
+            String name = BenchmarkMemberConfig.id(index);
             String clientUrl = "http://" + addresses.get(index) + ":" + CLIENT_PORT;
             IntFunction<String> peerUrl = i -> "https://" + addresses.get(i) + ":" + PEER_PORT;
             String initialCluster = IntStream.range(0, addresses.size())
-                    .mapToObj(i -> MemberConfig.id(i) + "=" + peerUrl.apply(i))
+                    .mapToObj(i -> BenchmarkMemberConfig.id(i) + "=" + peerUrl.apply(i))
                     .collect(Collectors.joining(","));
             return List.of(
                     ETCD,
@@ -127,15 +129,16 @@ final class BenchmarkCluster implements AutoCloseable {
      */
     public static void main(String[] clientAddresses) throws IOException {
         Await.until("the first member to become leader", () -> isLeader(clientAddresses[0]));
-        try (BenchmarkRpcClient client = new BenchmarkRpcClient(MemberConfig.parseAddress(clientAddresses[0]))) {
+        try (BenchmarkRpcClient client =
+                new BenchmarkRpcClient(BenchmarkMemberConfig.parseAddress(clientAddresses[0]))) {
             for (int i = 1; i < clientAddresses.length; i++) {
-                client.call(BenchmarkRpcServer.ADD_VOTER, MemberConfig.id(i), Await.DEFAULT_TIMEOUT);
+                client.call(BenchmarkRpcServer.ADD_VOTER, BenchmarkMemberConfig.id(i), Await.DEFAULT_TIMEOUT);
             }
         }
     }
 
     private static boolean isLeader(String clientAddress) {
-        try (BenchmarkRpcClient client = new BenchmarkRpcClient(MemberConfig.parseAddress(clientAddress))) {
+        try (BenchmarkRpcClient client = new BenchmarkRpcClient(BenchmarkMemberConfig.parseAddress(clientAddress))) {
             return client.call(BenchmarkRpcServer.STATUS, "", Duration.ofSeconds(2))
                     .startsWith("leader");
         } catch (IOException e) {

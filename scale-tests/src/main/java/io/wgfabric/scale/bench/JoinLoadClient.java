@@ -7,10 +7,10 @@ import io.wgfabric.core.crypto.JoinToken;
 import io.wgfabric.core.crypto.PinnedTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
 import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
-import io.wgfabric.scale.bench.member.MemberConfig;
-import io.wgfabric.scale.bench.member.WriteClient;
+import io.wgfabric.scale.bench.member.BenchmarkWriteClient;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
@@ -28,7 +28,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 
 /** A load test client that joins a new peer for each write and ignores the value. Thread-safe. */
-final class JoinLoadClient implements WriteClient {
+final class JoinLoadClient implements BenchmarkWriteClient {
     private static final int HTTP_OK = 200;
 
     private final JoinRequestGenerator generator;
@@ -82,7 +82,7 @@ final class JoinLoadClient implements WriteClient {
      * Returns a client that opens a new connection for each join, without TLS session resumption, as a new node does.
      */
     static JoinLoadClient withConnectionPerJoin(String address, String token) {
-        InetSocketAddress manager = MemberConfig.parseAddress(address);
+        InetSocketAddress manager = BenchmarkMemberConfig.parseAddress(address);
         ExecutorService workers = Executors.newCachedThreadPool(task -> {
             Thread thread = new Thread(task, "join-load");
             thread.setDaemon(true);
@@ -98,7 +98,7 @@ final class JoinLoadClient implements WriteClient {
         byte[] body = toJson(request);
         try (SSLSocket socket =
                 (SSLSocket) sslContext.getSocketFactory().createSocket(manager.getAddress(), manager.getPort())) {
-            String headers = "POST /v1/join HTTP/1.1\r\nHost: " + MemberConfig.formatAddress(manager)
+            String headers = "POST /v1/join HTTP/1.1\r\nHost: " + BenchmarkMemberConfig.formatAddress(manager)
                     + "\r\nContent-Type: application/json\r\nConnection: close\r\nIdempotency-Key: "
                     + request.request().text() + "\r\nContent-Length: " + body.length + "\r\n\r\n";
             OutputStream out = socket.getOutputStream();

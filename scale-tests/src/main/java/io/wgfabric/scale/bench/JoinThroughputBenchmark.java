@@ -1,9 +1,9 @@
 package io.wgfabric.scale.bench;
 
 import io.wgfabric.api.common.Role;
+import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
 import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
-import io.wgfabric.scale.bench.member.MemberConfig;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import java.time.Duration;
 import java.util.List;
@@ -46,8 +46,8 @@ public final class JoinThroughputBenchmark {
                                     "-Xmx512m",
                                     "-XX:TieredStopAtLevel=" + BenchmarkRun.intOption("tier", 1)))
                             .start();
-                    BenchmarkCluster embedded =
-                            BenchmarkCluster.start(run, BenchmarkCluster.loopbackBuilder(), EmbeddedManagerMain.class);
+                    BenchmarkCluster embedded = BenchmarkCluster.start(
+                            run, BenchmarkCluster.loopbackBuilder(), JoinBenchmarkManagerMain.class);
                     BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, BenchmarkCluster.loopbackBuilder());
                     InterleavedBenchmarkRunner runner = new InterleavedBenchmarkRunner(run, List.of(1, 64))) {
                 managers.runCliJson("mesh", "set", "--topology", System.getProperty("bench.topology", "hub"));
@@ -56,13 +56,13 @@ public final class JoinThroughputBenchmark {
                 runner.addSystem("join, HTTPS keep-alive", "https", leader, token);
                 runner.addSystem("join, HTTPS new connection", "connect", leader, token);
                 try (BenchmarkRpcClient rpcClient =
-                        new BenchmarkRpcClient(MemberConfig.parseAddress(embedded.leaderAddress()))) {
+                        new BenchmarkRpcClient(BenchmarkMemberConfig.parseAddress(embedded.leaderAddress()))) {
                     String embeddedToken = rpcClient.call(BenchmarkRpcServer.STATUS, "", Duration.ofSeconds(10))
                             .split(" ", -1)[2];
                     runner.addSystem(
                             "join, embedded HTTPS",
                             "https",
-                            embedded.leaderAddress().replaceFirst(":\\d+$", ":" + EmbeddedManagerMain.PORT),
+                            embedded.leaderAddress().replaceFirst(":\\d+$", ":" + JoinBenchmarkManagerMain.PORT),
                             embeddedToken);
                 }
                 runner.addSystem("join, embedded API", "library", embedded.leaderAddress());

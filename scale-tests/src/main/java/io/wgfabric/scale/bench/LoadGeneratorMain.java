@@ -1,9 +1,9 @@
 package io.wgfabric.scale.bench;
 
+import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
+import io.wgfabric.scale.bench.member.BenchmarkWriteClient;
 import io.wgfabric.scale.bench.member.EtcdClient;
-import io.wgfabric.scale.bench.member.MemberConfig;
-import io.wgfabric.scale.bench.member.WriteClient;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -25,12 +25,12 @@ public final class LoadGeneratorMain {
     private static final int VALUE_BYTES = 128;
     private static final long MAX_LATENCY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private final WriteClient client;
+    private final BenchmarkWriteClient client;
     private final byte[] value = new byte[VALUE_BYTES];
     private final Recorder latencies = new Recorder(MAX_LATENCY_NANOS, 3);
     private final AtomicLong failures = new AtomicLong();
 
-    private LoadGeneratorMain(WriteClient client) {
+    private LoadGeneratorMain(BenchmarkWriteClient client) {
         this.client = client;
     }
 
@@ -39,10 +39,10 @@ public final class LoadGeneratorMain {
      *
      * @param arguments {@code front ADDRESS} or {@code etcd ADDRESS} for writes; {@code https ADDRESS TOKEN} for joins
      *     over a persistent connection; {@code connect ADDRESS TOKEN} for joins with a connection each; {@code library
-     *     ADDRESS} for joins through the RPC server of an {@link EmbeddedManagerMain}
+     *     ADDRESS} for joins through the RPC server of an {@link JoinBenchmarkManagerMain}
      */
     public static void main(String[] arguments) throws Exception {
-        try (WriteClient client = connect(arguments);
+        try (BenchmarkWriteClient client = connect(arguments);
                 BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
             LoadGeneratorMain generator = new LoadGeneratorMain(client);
             for (String line = in.readLine(); line != null; line = in.readLine()) {
@@ -53,14 +53,14 @@ public final class LoadGeneratorMain {
         System.exit(0); // do not wait for threads that client libraries left running
     }
 
-    private static WriteClient connect(String[] arguments) throws IOException {
+    private static BenchmarkWriteClient connect(String[] arguments) throws IOException {
         String address = arguments[1];
         return switch (arguments[0]) {
             case "etcd" -> new EtcdClient("http://" + address);
             case "https" -> JoinLoadClient.withPersistentConnection(address, arguments[2]);
             case "connect" -> JoinLoadClient.withConnectionPerJoin(address, arguments[2]);
-            case "library" -> JoinLoadClient.withEmbeddedApi(MemberConfig.parseAddress(address));
-            default -> new BenchmarkRpcClient(MemberConfig.parseAddress(address));
+            case "library" -> JoinLoadClient.withEmbeddedApi(BenchmarkMemberConfig.parseAddress(address));
+            default -> new BenchmarkRpcClient(BenchmarkMemberConfig.parseAddress(address));
         };
     }
 

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench;
 
-import io.wgfabric.scale.bench.member.MemberConfig;
+import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
@@ -78,7 +78,7 @@ final class NamespaceBenchmarkCluster {
                     && status.voters() == size
                     && status.connected() == size
                     && status.appliedIndex() >= minAppliedIndex
-                    && status.role().equals(MemberConfig.id(i).equals(leader) ? "leader" : "follower");
+                    && status.role().equals(BenchmarkMemberConfig.id(i).equals(leader) ? "leader" : "follower");
             if (!agrees) {
                 return false;
             }

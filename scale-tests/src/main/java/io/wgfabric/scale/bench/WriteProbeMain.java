@@ -1,10 +1,10 @@
 package io.wgfabric.scale.bench;
 
 import io.etcd.jetcd.maintenance.StatusResponse;
+import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
 import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
 import io.wgfabric.scale.bench.member.EtcdClient;
-import io.wgfabric.scale.bench.member.MemberConfig;
 import io.wgfabric.simulation.machine.Await;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -79,8 +79,11 @@ public final class WriteProbeMain {
             members.add(
                     address.startsWith("http")
                             ? new EtcdMemberClient(
-                                    new EtcdClient(address), MemberConfig.id(members.size()), names, arguments.length)
-                            : new FabricMemberClient(MemberConfig.parseAddress(address)));
+                                    new EtcdClient(address),
+                                    BenchmarkMemberConfig.id(members.size()),
+                                    names,
+                                    arguments.length)
+                            : new FabricMemberClient(BenchmarkMemberConfig.parseAddress(address)));
         }
         WriteProbeMain probe = new WriteProbeMain(members, System.out);
         for (int i = 0; i < members.size(); i++) {

@@ -94,7 +94,7 @@ final class AuditLogChecker {
         }
         if (previousHash != null && !AuditChain.verify(previousHash, entry)) {
             recorder.recordViolation("audit log of " + host + " diverges at entry " + entry.number()
-                    + ": its hash does not follow from the entries fetched earlier");
+                    + ": the entry's hash does not continue the hash chain of the entries fetched earlier");
         }
         lastEntryNumber = entry.number();
         lastHash = entry.hash();

@@ -167,8 +167,8 @@ final class ChaosTestHarness implements AutoCloseable {
         putMetric("managersWithSnapshot", managersWithSnapshot);
         putMetric("histories", finalChecker.checkHistories());
         if (auditChecker.gapCount() > 0) {
-            recorder.recordViolation(
-                    "the fetched audit log has " + auditChecker.gapCount() + " gaps; reduce the request rate");
+            recorder.recordViolation("the fetched audit log has " + auditChecker.gapCount()
+                    + " gaps, so it cannot be fully checked; reduce the request rate of the test");
         }
     }
 

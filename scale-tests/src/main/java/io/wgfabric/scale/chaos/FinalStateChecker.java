@@ -54,8 +54,9 @@ final class FinalStateChecker {
             workload.recordTokenRead(token, row, invoked, returned);
             int used = row.path("used").asInt(-1);
             if (used != auditChecker.joinCount(token.id()) || used > token.uses()) {
-                recorder.recordViolation("token " + token.id() + " allows " + token.uses() + " uses and reports " + used
-                        + " used, and the audit log has " + auditChecker.joinCount(token.id()) + " joins with it");
+                recorder.recordViolation("token " + token.id() + " has inconsistent use counts: it allows "
+                        + token.uses() + " uses and reports " + used + " used, and the audit log has "
+                        + auditChecker.joinCount(token.id()) + " joins with it");
             }
         }
         checkNodes(nodes, invoked, returned);

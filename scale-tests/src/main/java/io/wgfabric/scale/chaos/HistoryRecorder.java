@@ -103,7 +103,7 @@ final class HistoryRecorder {
     void recordRead(long minRevision, long revision, String source) {
         if (revision < minRevision) {
             recordViolation("stale read: " + source + " returned revision " + revision + ", but revision " + minRevision
-                    + " had already been read before it was invoked");
+                    + " had already been read before this read started");
         }
         highestRevision.accumulateAndGet(revision, Math::max);
     }

@@ -35,7 +35,7 @@ final class UdpProbeMain {
     private final long intervalNanos;
     private final DatagramChannel channel;
     private final TreeMap<Integer, SocketAddress> peers = new TreeMap<>();
-    private final TreeMap<Integer, DatagramTracker> trackers = new TreeMap<>();
+    private final TreeMap<Integer, DatagramLossTracker> trackers = new TreeMap<>();
     private final TreeMap<Integer, Long> sent = new TreeMap<>();
     private volatile boolean sending;
     private long maxPauseNanos;
@@ -80,7 +80,7 @@ final class UdpProbeMain {
 
     private void addPeer(int peer, String address) {
         peers.put(peer, new InetSocketAddress(address, PORT));
-        trackers.put(peer, new DatagramTracker(peer));
+        trackers.put(peer, new DatagramLossTracker(peer));
         sent.put(peer, 0L);
     }
 
@@ -169,7 +169,7 @@ final class UdpProbeMain {
             if (datagram.remaining() == DATAGRAM_BYTES) {
                 long sequence = datagram.getLong();
                 long sentNanos = datagram.getLong();
-                DatagramTracker tracker = trackers.get(datagram.getInt());
+                DatagramLossTracker tracker = trackers.get(datagram.getInt());
                 if (tracker != null) {
                     tracker.add(sequence, sentNanos, System.nanoTime());
                 }

@@ -11,9 +11,9 @@ import java.util.List;
  * @param overtaken the number of datagrams that arrived out of order
  * @param longestGapMillis the longest interval between two arrivals
  * @param longestDelayMillis the longest one-way delay; sender and receiver share a machine and thus a clock
- * @param missing the missing sequence numbers below the highest received, at most {@link DatagramTracker#MAX_MISSING}
- * @param silences the gaps longer than {@link DatagramTracker#GAP_THRESHOLD_MILLIS}, at most
- *     {@link DatagramTracker#MAX_GAPS}
+ * @param missing the missing sequence numbers below the highest received, at most {@link DatagramLossTracker#MAX_MISSING}
+ * @param silences the gaps longer than {@link DatagramLossTracker#GAP_THRESHOLD_MILLIS}, at most
+ *     {@link DatagramLossTracker#MAX_GAPS}
  */
 record UdpReceiveStats(
         int from,

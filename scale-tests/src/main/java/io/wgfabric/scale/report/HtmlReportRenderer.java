@@ -76,9 +76,9 @@ final class HtmlReportRenderer {
         }
         append(new HtmlBuilder().textElement("h2", "Timeline"));
         HtmlBuilder legend = new HtmlBuilder().open("div", "class", "legend");
-        List<NodeEvent.EventType> kinds = TimelinePlot.milestoneTypes(report);
+        List<NodeTimelineEvent.EventType> kinds = TimelinePlot.milestoneTypes(report);
         for (int i = 0; i < kinds.size(); i++) {
-            List<NodeEvent> steps = report.milestones(kinds.get(i));
+            List<NodeTimelineEvent> steps = report.milestones(kinds.get(i));
             String lastSeconds =
                     NumberFormats.format(steps.get(steps.size() - 1).seconds());
             legend.open("span")
@@ -88,7 +88,7 @@ final class HtmlReportRenderer {
                     .close();
         }
         appendCard(legend.close() + TimelinePlot.render(report));
-        List<NodeEvent> markers = report.markers();
+        List<NodeTimelineEvent> markers = report.markers();
         if (!markers.isEmpty()) {
             HtmlTableBuilder table = new HtmlTableBuilder("time", "node", "event");
             markers.stream()

@@ -34,7 +34,7 @@ public final class LoadTestReport {
     private final Instant startTime;
     private final long startNanos = System.nanoTime();
     private final Map<String, LatencySeries> series = new LinkedHashMap<>();
-    private final List<NodeEvent> events = new ArrayList<>();
+    private final List<NodeTimelineEvent> events = new ArrayList<>();
     private final Map<String, ReachabilityMatrix> reachability = new LinkedHashMap<>();
     private final List<ReportEntry> headlines = new ArrayList<>();
     private final List<ReportEntry> entries = new ArrayList<>();
@@ -62,7 +62,7 @@ public final class LoadTestReport {
     }
 
     /** Records a node event at the current time. */
-    public void recordEvent(NodeEvent.EventType type, String node) {
+    public void recordEvent(NodeTimelineEvent.EventType type, String node) {
         recordEvent(elapsed(), type, node);
     }
 
@@ -71,8 +71,8 @@ public final class LoadTestReport {
      *
      * @param elapsed the time since the start of the run; see {@link #elapsed}
      */
-    public synchronized void recordEvent(Duration elapsed, NodeEvent.EventType type, String node) {
-        events.add(new NodeEvent(elapsed, type, node));
+    public synchronized void recordEvent(Duration elapsed, NodeTimelineEvent.EventType type, String node) {
+        events.add(new NodeTimelineEvent(elapsed, type, node));
     }
 
     /**

@@ -21,15 +21,16 @@ record ReportSnapshot(
         Instant startTime,
         Duration duration,
         Map<String, Histogram> series,
-        List<NodeEvent> events,
+        List<NodeTimelineEvent> events,
         Map<String, ReachabilityMatrix> reachability,
         List<ReportEntry> headlines,
         List<ReportEntry> entries) {
     ReportSnapshot {
         series = new LinkedHashMap<>(series);
         reachability = new LinkedHashMap<>(reachability);
-        events =
-                events.stream().sorted(Comparator.comparing(NodeEvent::elapsed)).toList();
+        events = events.stream()
+                .sorted(Comparator.comparing(NodeTimelineEvent::elapsed))
+                .toList();
         headlines = List.copyOf(headlines);
         entries = List.copyOf(entries);
     }
@@ -54,11 +55,11 @@ record ReportSnapshot(
     }
 
     /** Returns the one-off events, such as kills and key rotations, that the timeline shows as markers. */
-    List<NodeEvent> markers() {
+    List<NodeTimelineEvent> markers() {
         return events.stream().filter(event -> !event.type().isMilestone()).toList();
     }
 
-    List<NodeEvent> milestones(NodeEvent.EventType type) {
+    List<NodeTimelineEvent> milestones(NodeTimelineEvent.EventType type) {
         return events.stream().filter(event -> event.type() == type).toList();
     }
 }

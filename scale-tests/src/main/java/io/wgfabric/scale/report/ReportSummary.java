@@ -104,8 +104,8 @@ record ReportSummary(
 
     private static List<MilestoneSummary> steps(ReportSnapshot report) {
         List<MilestoneSummary> steps = new ArrayList<>();
-        for (NodeEvent.EventType kind : NodeEvent.EventType.values()) {
-            List<NodeEvent> events = report.milestones(kind);
+        for (NodeTimelineEvent.EventType kind : NodeTimelineEvent.EventType.values()) {
+            List<NodeTimelineEvent> events = report.milestones(kind);
             if (!events.isEmpty() && kind.isMilestone()) {
                 steps.add(new MilestoneSummary(
                         kind.label(),

@@ -21,7 +21,7 @@ final class TimelinePlot {
     private static final int MAX_X_TICKS = 10;
 
     /** A marker's label in one of the rows above the plot. Row -1 means that the label does not fit and is hidden. */
-    private record MarkerLabel(NodeEvent marker, double x, int row, boolean leftOfMarker) {}
+    private record MarkerLabel(NodeTimelineEvent marker, double x, int row, boolean leftOfMarker) {}
 
     private final ReportSnapshot report;
     private final PlotAxis timeAxis;
@@ -30,7 +30,7 @@ final class TimelinePlot {
 
     private TimelinePlot(ReportSnapshot report) {
         this.report = report;
-        List<NodeEvent> events = report.events();
+        List<NodeTimelineEvent> events = report.events();
         timeAxis = PlotAxis.covering(
                 events.isEmpty() ? 0 : events.get(events.size() - 1).seconds(), MAX_X_TICKS);
         labels = layOutLabels();
@@ -47,7 +47,7 @@ final class TimelinePlot {
     private List<MarkerLabel> layOutLabels() {
         double[] rowEnds = new double[MAX_MARKER_ROWS];
         List<MarkerLabel> placed = new ArrayList<>();
-        for (NodeEvent marker : report.markers()) {
+        for (NodeTimelineEvent marker : report.markers()) {
             double x = LEFT + timeAxis.fractionOf(marker.seconds()) * (RIGHT - LEFT);
             double width = labelText(marker).length() * CHAR_WIDTH;
             boolean leftOfMarker = x + width > RIGHT;
@@ -65,14 +65,14 @@ final class TimelinePlot {
         return placed;
     }
 
-    private static String labelText(NodeEvent marker) {
+    private static String labelText(NodeTimelineEvent marker) {
         return marker.node() + " " + marker.type().label();
     }
 
     private String draw() {
         int maxCount = 0;
-        List<NodeEvent.EventType> types = milestoneTypes(report);
-        for (NodeEvent.EventType type : types) {
+        List<NodeTimelineEvent.EventType> types = milestoneTypes(report);
+        for (NodeTimelineEvent.EventType type : types) {
             maxCount = Math.max(maxCount, report.milestones(type).size());
         }
         PlotAxis countAxis = PlotAxis.covering(maxCount, MAX_Y_TICKS);
@@ -98,9 +98,9 @@ final class TimelinePlot {
     }
 
     /** Returns the milestones that at least one node reached, in the order of their curve colors. */
-    static List<NodeEvent.EventType> milestoneTypes(ReportSnapshot report) {
-        List<NodeEvent.EventType> types = new ArrayList<>();
-        for (NodeEvent.EventType type : NodeEvent.EventType.values()) {
+    static List<NodeTimelineEvent.EventType> milestoneTypes(ReportSnapshot report) {
+        List<NodeTimelineEvent.EventType> types = new ArrayList<>();
+        for (NodeTimelineEvent.EventType type : NodeTimelineEvent.EventType.values()) {
             if (type.isMilestone() && !report.milestones(type).isEmpty()) {
                 types.add(type);
             }
@@ -109,7 +109,7 @@ final class TimelinePlot {
     }
 
     /** Returns an SVG path that steps up by one at each event. Events within half a pixel of each other are merged. */
-    private String stepPath(List<NodeEvent> events, PlotAxis countAxis) {
+    private String stepPath(List<NodeTimelineEvent> events, PlotAxis countAxis) {
         StringBuilder path = new StringBuilder("M" + HtmlBuilder.formatCoordinate(plotArea.left()) + " "
                 + HtmlBuilder.formatCoordinate(plotArea.bottom()));
         for (int i = 0; i < events.size(); i++) {
@@ -134,7 +134,7 @@ final class TimelinePlot {
                 "title",
                 labelText(label.marker()) + " at "
                         + NumberFormats.format(label.marker().seconds()) + " s");
-        String cssClass = label.marker().type() == NodeEvent.EventType.KILLED ? "mark bad" : "mark";
+        String cssClass = label.marker().type() == NodeTimelineEvent.EventType.KILLED ? "mark bad" : "mark";
         out.emptyElement("line", "class", cssClass, "x1", x, "x2", x, "y1", top - 10, "y2", plotArea.bottom());
         if (label.row() >= 0) {
             out.textElement(

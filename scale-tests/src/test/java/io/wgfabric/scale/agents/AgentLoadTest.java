@@ -7,7 +7,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.manager.server.NativeCryptoInstaller;
 import io.wgfabric.scale.report.LatencySeries;
 import io.wgfabric.scale.report.LoadTestReport;
-import io.wgfabric.scale.report.NodeEvent;
+import io.wgfabric.scale.report.NodeTimelineEvent;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import java.io.IOException;
@@ -184,11 +184,11 @@ final class AgentLoadTest {
         long start = System.nanoTime();
         for (int index : killed) {
             cluster.managers().get(index).local().process().destroyForcibly().waitFor();
-            report.recordEvent(NodeEvent.EventType.KILLED, "m" + (index + 1));
+            report.recordEvent(NodeTimelineEvent.EventType.KILLED, "m" + (index + 1));
         }
         for (int index : killed) {
             cluster.managers().get(index).relaunch();
-            report.recordEvent(NodeEvent.EventType.RESTARTED, "m" + (index + 1));
+            report.recordEvent(NodeTimelineEvent.EventType.RESTARTED, "m" + (index + 1));
         }
         List<String> apis = cluster.apiAddresses();
         List<String> reachableApis = IntStream.range(0, MANAGERS)
@@ -213,7 +213,7 @@ final class AgentLoadTest {
     }
 
     private void reportCounters(SimulatedAgentFleet fleet) {
-        AgentCounters counts = fleet.counters();
+        SimulatedAgentCounters counts = fleet.counters();
         String group = "all agents";
         report.addEntry(group, "streams opened", (double) counts.streamAttempts.sum(), "");
         report.addEntry(group, "streams rejected", (double) counts.rejectedStreams.sum(), "");

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Role;
 import io.wgfabric.scale.report.LoadTestReport;
-import io.wgfabric.scale.report.NodeEvent;
+import io.wgfabric.scale.report.NodeTimelineEvent;
 import io.wgfabric.scale.report.ReachabilityMatrix;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
@@ -100,20 +100,29 @@ final class ClusterScaleTest {
     private void recordJoin(String label, FabricNode peer) {
         JoinTimings times = peer.joinTimings();
         Duration start = Duration.between(startTime, peer.startTime());
-        recordStep(label + ": process start → certificate", NodeEvent.EventType.JOINED, peer, start, times.admitted());
+        recordStep(
+                label + ": process start → certificate",
+                NodeTimelineEvent.EventType.JOINED,
+                peer,
+                start,
+                times.admitted());
         recordStep(
                 label + ": process start → first handshake",
-                NodeEvent.EventType.FIRST_HANDSHAKE,
+                NodeTimelineEvent.EventType.FIRST_HANDSHAKE,
                 peer,
                 start,
                 times.handshake());
         recordStep(
-                label + ": process start → first ping", NodeEvent.EventType.FIRST_PING, peer, start, times.firstPing());
-        report.recordEvent(start, NodeEvent.EventType.STARTED, peer.name());
+                label + ": process start → first ping",
+                NodeTimelineEvent.EventType.FIRST_PING,
+                peer,
+                start,
+                times.firstPing());
+        report.recordEvent(start, NodeTimelineEvent.EventType.STARTED, peer.name());
     }
 
     private void recordStep(
-            String series, NodeEvent.EventType kind, FabricNode peer, Duration start, Duration elapsed) {
+            String series, NodeTimelineEvent.EventType kind, FabricNode peer, Duration start, Duration elapsed) {
         report.series(series).record(elapsed);
         report.recordEvent(start.plus(elapsed), kind, peer.name());
     }
@@ -181,7 +190,7 @@ final class ClusterScaleTest {
     private FabricNode killLeader() {
         FabricNode leader = cluster.leader();
         leader.kill();
-        report.recordEvent(NodeEvent.EventType.KILLED, leader.name());
+        report.recordEvent(NodeTimelineEvent.EventType.KILLED, leader.name());
         long killedAt = System.nanoTime();
         cluster.createToken(Role.PEER, 1);
         report.series("leader killed → token created").recordSince(killedAt);
@@ -190,7 +199,7 @@ final class ClusterScaleTest {
 
     private void restart(FabricNode manager) {
         long start = System.nanoTime();
-        report.recordEvent(NodeEvent.EventType.RESTARTED, manager.name());
+        report.recordEvent(NodeTimelineEvent.EventType.RESTARTED, manager.name());
         manager.restart();
         report.series("manager restarted → ready").recordSince(start);
     }
@@ -221,7 +230,7 @@ final class ClusterScaleTest {
             try (PingStream pings = LabScenarios.startTraffic(rotated, target)) {
                 pings.awaitReplies(1);
                 long start = System.nanoTime();
-                report.recordEvent(NodeEvent.EventType.ROTATED, rotated.name());
+                report.recordEvent(NodeTimelineEvent.EventType.ROTATED, rotated.name());
                 cluster.rotateKeys(rotated);
                 report.series("key rotation: request → both new keys on all nodes")
                         .recordSince(start);
@@ -236,7 +245,7 @@ final class ClusterScaleTest {
         JoinToken token = cluster.createToken(Role.PEER, 5);
         List<String> nodeIds = cluster.runCliJson("node", "list").findValuesAsString("id");
         JsonNode revoked = cluster.runCliJson("token", "revoke", token.id());
-        report.recordEvent(NodeEvent.EventType.REVOKED, "join token");
+        report.recordEvent(NodeTimelineEvent.EventType.REVOKED, "join token");
         assertEquals("revoked", revoked.path("state").asString(""));
         TestClusterException rejection = assertThrows(TestClusterException.class, () -> cluster.addPeer(token));
         assertTrue(rejection.message().contains("was revoked"), rejection.message());

@@ -4,7 +4,7 @@ import io.wgfabric.scale.report.LoadTestReport;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
-import io.wgfabric.simulation.machine.ProcessUsage;
+import io.wgfabric.simulation.machine.ProcessResourceUsage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -17,17 +17,17 @@ import java.util.stream.DoubleStream;
 final class IdleResourceUsage {
     private static final double KIB_PER_MIB = 1_024;
 
-    /** The name and unit of the metric for {@link ProcessUsage#anonymousKib}. */
+    /** The name and unit of the metric for {@link ProcessResourceUsage#anonymousKib}. */
     private static final String ANONYMOUS_MEMORY = "anonymous memory, MiB";
 
     private static final List<String> PROGRAMS = List.of("java", "wireguard-go");
 
     /** The resource usage of a node's processes at one instant. */
-    private record ProcessSnapshot(long nanos, List<ProcessUsage> processes) {
+    private record ProcessSnapshot(long nanos, List<ProcessResourceUsage> processes) {
         private Duration cpu(String program) {
             return processes.stream()
                     .filter(process -> process.name().equals(program))
-                    .map(ProcessUsage::cpu)
+                    .map(ProcessResourceUsage::cpu)
                     .reduce(Duration.ZERO, Duration::plus);
         }
     }
@@ -55,7 +55,7 @@ final class IdleResourceUsage {
 
     private void add(FabricNode node, ProcessSnapshot first, ProcessSnapshot last) {
         String role = node.isManager() ? "manager" : "peer";
-        for (ProcessUsage process : last.processes()) {
+        for (ProcessResourceUsage process : last.processes()) {
             if (!PROGRAMS.contains(process.name())) {
                 continue;
             }

@@ -1,8 +1,8 @@
 package io.wgfabric.scale.docs;
 
 import io.wgfabric.api.net.Address;
-import io.wgfabric.scale.docs.HostTerminal.CommandOutput;
 import io.wgfabric.scale.docs.MarkdownTranscript.Entry;
+import io.wgfabric.scale.docs.TestHostTerminal.CommandOutput;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.TestClusterException;
@@ -54,7 +54,7 @@ final class TranscriptRunner implements AutoCloseable {
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(100);
 
     private final NamespaceNetwork network = NamespaceNetwork.open(NamespaceNetwork.Topology.ROUTED);
-    private final Map<String, HostTerminal> terminals = new LinkedHashMap<>();
+    private final Map<String, TestHostTerminal> terminals = new LinkedHashMap<>();
     private final Map<String, String> tokens = new HashMap<>();
     private final Map<String, String> ids = new HashMap<>();
 
@@ -81,14 +81,15 @@ final class TranscriptRunner implements AutoCloseable {
         StringBuilder hosts = new StringBuilder("127.0.0.1 localhost\n");
         for (String name : names) {
             String address = "10.77.0." + (11 + terminals.size());
-            terminals.put(name, new HostTerminal(name, network.add(name.replace("-", ""), address), sharedDirectory));
+            terminals.put(
+                    name, new TestHostTerminal(name, network.add(name.replace("-", ""), address), sharedDirectory));
             hosts.append(address + " " + name + " " + name + ".example.net\n");
         }
         Files.writeString(sharedDirectory.resolve("hosts"), hosts);
     }
 
-    private HostTerminal terminal(String name) {
-        HostTerminal terminal = terminals.get(name);
+    private TestHostTerminal terminal(String name) {
+        TestHostTerminal terminal = terminals.get(name);
         if (terminal == null) {
             throw new TestClusterException("host not found: " + name);
         }
@@ -111,7 +112,7 @@ final class TranscriptRunner implements AutoCloseable {
     StepResult run(Entry entry) {
         String command = ID.matcher(entry.command())
                 .replaceAll(id -> Matcher.quoteReplacement(ids.getOrDefault(idType(id.group()), id.group())));
-        HostTerminal terminal = terminal(entry.host());
+        TestHostTerminal terminal = terminal(entry.host());
         if (command.equals("^C")) {
             terminal.interrupt();
             return new StepResult(command, List.of(), 0);

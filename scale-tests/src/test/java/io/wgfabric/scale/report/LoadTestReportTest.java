@@ -97,8 +97,8 @@ class LoadTestReportTest {
     @Test
     void escapesMarkupInNames() throws IOException {
         LoadTestReport report = new LoadTestReport(MALICIOUS_TEXT);
-        report.recordEvent(NodeEvent.EventType.JOINED, MALICIOUS_TEXT);
-        report.recordEvent(NodeEvent.EventType.KILLED, MALICIOUS_TEXT);
+        report.recordEvent(NodeTimelineEvent.EventType.JOINED, MALICIOUS_TEXT);
+        report.recordEvent(NodeTimelineEvent.EventType.KILLED, MALICIOUS_TEXT);
         report.series(MALICIOUS_TEXT).record(Duration.ofMillis(3));
         report.addReachability(
                 MALICIOUS_TEXT,
@@ -190,10 +190,10 @@ class LoadTestReportTest {
     @Test
     void timelineHasCurvePerStepAndLinePerMark() throws IOException {
         LoadTestReport report = new LoadTestReport("time");
-        report.recordEvent(Duration.ofSeconds(4), NodeEvent.EventType.JOINED, "b");
-        report.recordEvent(Duration.ofSeconds(2), NodeEvent.EventType.JOINED, "a");
-        report.recordEvent(Duration.ofSeconds(1), NodeEvent.EventType.STARTED, "a");
-        report.recordEvent(Duration.ofSeconds(3), NodeEvent.EventType.KILLED, "m1");
+        report.recordEvent(Duration.ofSeconds(4), NodeTimelineEvent.EventType.JOINED, "b");
+        report.recordEvent(Duration.ofSeconds(2), NodeTimelineEvent.EventType.JOINED, "a");
+        report.recordEvent(Duration.ofSeconds(1), NodeTimelineEvent.EventType.STARTED, "a");
+        report.recordEvent(Duration.ofSeconds(3), NodeTimelineEvent.EventType.KILLED, "m1");
 
         Document page = renderPage(report);
 

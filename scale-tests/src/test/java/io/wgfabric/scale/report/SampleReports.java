@@ -38,17 +38,22 @@ final class SampleReports {
         for (int i = 0; i < names.size(); i++) {
             double joined = i * 0.45 + random.nextDouble();
             Duration start = millis(joined * 1e3);
-            report.recordEvent(start, NodeEvent.EventType.STARTED, names.get(i));
-            report.recordEvent(start.plusMillis(2_000 + random.nextInt(800)), NodeEvent.EventType.JOINED, names.get(i));
+            report.recordEvent(start, NodeTimelineEvent.EventType.STARTED, names.get(i));
             report.recordEvent(
-                    start.plusMillis(3_000 + random.nextInt(1_800)), NodeEvent.EventType.FIRST_HANDSHAKE, names.get(i));
+                    start.plusMillis(2_000 + random.nextInt(800)), NodeTimelineEvent.EventType.JOINED, names.get(i));
             report.recordEvent(
-                    start.plusMillis(3_600 + random.nextInt(4_000)), NodeEvent.EventType.FIRST_PING, names.get(i));
+                    start.plusMillis(3_000 + random.nextInt(1_800)),
+                    NodeTimelineEvent.EventType.FIRST_HANDSHAKE,
+                    names.get(i));
+            report.recordEvent(
+                    start.plusMillis(3_600 + random.nextInt(4_000)),
+                    NodeTimelineEvent.EventType.FIRST_PING,
+                    names.get(i));
         }
-        report.recordEvent(Duration.ofSeconds(64), NodeEvent.EventType.KILLED, "m1");
-        report.recordEvent(Duration.ofSeconds(66), NodeEvent.EventType.REVOKED, "token 4711");
-        report.recordEvent(Duration.ofSeconds(70), NodeEvent.EventType.ROTATED, "peer-7");
-        report.recordEvent(Duration.ofSeconds(83), NodeEvent.EventType.RESTARTED, "m1");
+        report.recordEvent(Duration.ofSeconds(64), NodeTimelineEvent.EventType.KILLED, "m1");
+        report.recordEvent(Duration.ofSeconds(66), NodeTimelineEvent.EventType.REVOKED, "token 4711");
+        report.recordEvent(Duration.ofSeconds(70), NodeTimelineEvent.EventType.ROTATED, "peer-7");
+        report.recordEvent(Duration.ofSeconds(83), NodeTimelineEvent.EventType.RESTARTED, "m1");
         for (int number = 1; number <= 8; number++) {
             LatencySeries series = report.series("series " + number + ": process start → first ping");
             for (int i = 0; i < Math.pow(4, number); i++) {
@@ -76,7 +81,7 @@ final class SampleReports {
         List<String> names = nodeNames(2);
         LatencySeries series = report.series("join");
         for (int i = 0; i < names.size(); i++) {
-            report.recordEvent(Duration.ofSeconds(i), NodeEvent.EventType.JOINED, names.get(i));
+            report.recordEvent(Duration.ofSeconds(i), NodeTimelineEvent.EventType.JOINED, names.get(i));
             series.record(Duration.ofMillis(800 + 37L * i));
         }
         report.addReachability(

@@ -7,7 +7,7 @@ import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.LocalMachine;
 import io.wgfabric.simulation.machine.PingStream;
-import io.wgfabric.simulation.machine.ProcessUsage;
+import io.wgfabric.simulation.machine.ProcessResourceUsage;
 import io.wgfabric.simulation.machine.TestClusterException;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.machine.TestMachine;
@@ -279,8 +279,8 @@ public final class FabricNode {
     }
 
     /** Returns the resource usage of the node's processes, including {@code java} and {@code wireguard-go}. */
-    public List<ProcessUsage> processUsage() {
-        return ProcessUsage.collect(machine);
+    public List<ProcessResourceUsage> processUsage() {
+        return ProcessResourceUsage.collect(machine);
     }
 
     // The remaining methods delegate to the machine; see there for documentation.

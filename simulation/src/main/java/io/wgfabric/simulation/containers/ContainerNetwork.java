@@ -24,7 +24,7 @@ public final class ContainerNetwork extends TestNetwork {
 
     private final String id = "wgfabric-" + ProcessHandle.current().pid() + "-" + COUNTER.incrementAndGet();
     private final DockerBridge underlay = DockerBridge.create(id, DockerEngine.labels(id));
-    private final List<ContainerMachine> machines = new ArrayList<>();
+    private final List<DockerTestMachine> machines = new ArrayList<>();
     private final String tag;
     private final boolean privileged;
 
@@ -95,7 +95,7 @@ public final class ContainerNetwork extends TestNetwork {
     @Override
     public synchronized TestMachine add(String name, Role role, int number) {
         requireOpen();
-        ContainerMachine machine = new ContainerMachine(this, name, role, address(underlay.subnet(), role, number));
+        DockerTestMachine machine = new DockerTestMachine(this, name, role, address(underlay.subnet(), role, number));
         machines.add(machine);
         return machine;
     }

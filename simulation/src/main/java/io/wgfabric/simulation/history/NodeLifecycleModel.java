@@ -65,7 +65,9 @@ public final class NodeLifecycleModel
             case JOIN, RELEASE -> State.ACTIVE;
             case QUARANTINE -> State.QUARANTINED;
             case REMOVE -> State.REMOVED;
-            case READ -> throw new IllegalArgumentException("a read does not change the state");
+            case READ ->
+                throw new IllegalArgumentException(
+                        "cannot compute the next node state for a READ request: a read does not change the state");
         };
     }
 }

@@ -112,7 +112,7 @@ final class LabRunner {
                 report.runStep(
                         console,
                         "8 Scan for leaked private keys",
-                        () -> new KeyLeakCheck(report).check(fabric.nodes()));
+                        () -> new PrivateKeyLeakCheck(report).check(fabric.nodes()));
             }
             rows.addAll(scenarios.nodeRows());
         } catch (TestClusterException e) {

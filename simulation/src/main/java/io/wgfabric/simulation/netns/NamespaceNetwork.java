@@ -113,7 +113,7 @@ public final class NamespaceNetwork extends TestNetwork {
             throw new TestClusterException("cannot run the lab on this host: " + reason);
         });
         if (removeAbandoned() > 0) {
-            progress.accept("Removed resources left behind by a killed lab");
+            progress.accept("Removed resources left behind by an earlier lab run that was killed");
         }
         return new NamespaceNetwork(topology, logDirectory);
     }

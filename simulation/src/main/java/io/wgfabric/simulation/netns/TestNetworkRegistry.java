@@ -47,7 +47,8 @@ final class TestNetworkRegistry {
         } catch (DirectoryNotEmptyException e) {
             // Another lab has just registered.
         } catch (IOException e) {
-            throw new TestClusterException("cannot remove lab entry from " + DIRECTORY + ": " + e.getMessage(), e);
+            throw new TestClusterException(
+                    "cannot remove this test network's registration from " + DIRECTORY + ": " + e.getMessage(), e);
         }
     }
 

@@ -7,7 +7,7 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.StateCodec;
-import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.model.CommandEnvelope;
@@ -56,7 +56,7 @@ final class FabricWorkload {
         }
     }
 
-    private final StateMachineChecker checker;
+    private final StateMachineInvariantChecker checker;
     private final CommandGenerator generator = new CommandGenerator();
     private final AgentSimulator agents = new AgentSimulator(this);
     private final Map<ByteBuffer, DecodedCommand> decodeCache = new HashMap<>();
@@ -75,12 +75,12 @@ final class FabricWorkload {
      * @param hadSingleVoter whether the cluster has ever had only one voter
      */
     FabricWorkload(InstantSource trueTime, BooleanSupplier hadSingleVoter) {
-        checker = new StateMachineChecker(trueTime, hadSingleVoter);
+        checker = new StateMachineInvariantChecker(trueTime, hadSingleVoter);
         bootstrapRequest =
                 new ClientRequest(CommandGenerator.SYSTEM, new RequestId("founding"), CommandGenerator.bootstrap());
     }
 
-    StateMachineChecker checker() {
+    StateMachineInvariantChecker checker() {
         return checker;
     }
 
@@ -179,8 +179,8 @@ final class FabricWorkload {
     }
 
     private void onFailure(ClientRequest request, Throwable failure) {
-        if (failure instanceof LogException logException
-                && logException.outcome() == LogException.Outcome.NOT_APPLIED) {
+        if (failure instanceof ReplicatedLogException logException
+                && logException.outcome() == ReplicatedLogException.Outcome.NOT_APPLIED) {
             if (request.attempts == 1 && request != bootstrapRequest) {
                 notApplied.put(request, String.valueOf(logException.getMessage()));
             }

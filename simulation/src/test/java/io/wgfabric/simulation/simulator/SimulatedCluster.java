@@ -23,7 +23,7 @@ final class SimulatedCluster {
 
     private final SimulationProfile profile;
     private final SplittableRandom random;
-    private final TraceHasher trace = new TraceHasher();
+    private final SimulationTraceHasher trace = new SimulationTraceHasher();
     private final SimulatedNetwork network = new SimulatedNetwork(trace);
     private final RaftSafetyChecker raftChecker;
     private final TreeMap<String, SimulatedRaftMember> members = new TreeMap<>();
@@ -87,7 +87,7 @@ final class SimulatedCluster {
         return clients;
     }
 
-    TraceHasher trace() {
+    SimulationTraceHasher trace() {
         return trace;
     }
 

@@ -99,14 +99,14 @@ final class SimulatedDisk implements RaftDisk {
 
     private final String name;
     private final CrashTrigger crashTrigger;
-    private final TraceHasher trace;
+    private final SimulationTraceHasher trace;
     private TreeMap<String, Inode> entries = new TreeMap<>();
     private TreeMap<String, Inode> syncedEntries = new TreeMap<>();
     private final List<DirectoryChange> pendingChanges = new ArrayList<>();
     private int failureCountdown;
     private int forceCount;
 
-    SimulatedDisk(String name, CrashTrigger crashTrigger, TraceHasher trace) {
+    SimulatedDisk(String name, CrashTrigger crashTrigger, SimulationTraceHasher trace) {
         this.name = name;
         this.crashTrigger = crashTrigger;
         this.trace = trace;

@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Test;
 class SimulatedDiskTest {
     private static final String FILE = "file";
 
-    private final SimulatedDisk disk = new SimulatedDisk("disk", new CrashTrigger(), new TraceHasher());
+    private final SimulatedDisk disk = new SimulatedDisk("disk", new CrashTrigger(), new SimulationTraceHasher());
 
     @Test
     void powerFailureLosesOnlyUnforcedPagesInAnyCombination() throws IOException {
         Set<String> patterns = new TreeSet<>();
         for (int seed = 0; seed < 500; seed++) {
-            SimulatedDisk freshDisk = new SimulatedDisk("disk", new CrashTrigger(), new TraceHasher());
+            SimulatedDisk freshDisk = new SimulatedDisk("disk", new CrashTrigger(), new SimulationTraceHasher());
             RaftDisk.File file = freshDisk.create(FILE);
             file.write(ByteBuffer.wrap(new byte[] {1}));
             file.force(true);

@@ -4,7 +4,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.presence.ClusterClock;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.model.CommandEnvelope;
@@ -50,12 +50,12 @@ final class SimulatedManagerClock {
         return soleVoter ? trueTime(cluster) : trueTime(cluster).plus(member.clockSkew());
     }
 
-    private LogStatus status() {
+    private RaftMemberStatus status() {
         RaftCore core = process.core();
         boolean isLeader = core.role() == RaftCore.Role.LEADER;
-        return new LogStatus(
+        return new RaftMemberStatus(
                 member.id(),
-                isLeader ? LogStatus.Role.LEADER : LogStatus.Role.FOLLOWER,
+                isLeader ? RaftMemberStatus.Role.LEADER : RaftMemberStatus.Role.FOLLOWER,
                 core.leader(),
                 core.term(),
                 core.commitIndex(),

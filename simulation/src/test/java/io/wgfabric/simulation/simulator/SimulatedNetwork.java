@@ -30,11 +30,11 @@ final class SimulatedNetwork {
         }
     }
 
-    private final TraceHasher trace;
+    private final SimulationTraceHasher trace;
     private final Map<String, List<InFlightMessage>> inboxes = new TreeMap<>();
     private final Set<String> blockedLinks = new TreeSet<>();
 
-    SimulatedNetwork(TraceHasher trace) {
+    SimulatedNetwork(SimulationTraceHasher trace) {
         this.trace = trace;
     }
 

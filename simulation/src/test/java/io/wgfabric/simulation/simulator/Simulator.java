@@ -38,7 +38,7 @@ public final class Simulator {
                 steps++;
                 executor.execute(action);
             }
-            new RecoveryChecker(cluster).check();
+            new PostFaultRecoveryChecker(cluster).check();
         } catch (RuntimeException | StackOverflowError e) {
             violation = e;
         }

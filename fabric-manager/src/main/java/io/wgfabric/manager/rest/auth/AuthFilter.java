@@ -232,7 +232,8 @@ public final class AuthFilter {
             return new ApiCaller.RemovedMember(identity.node(), cause, view.stateVersion(), remoteAddress);
         }
         if (node.role() != identity.role()) {
-            throw new CertificateException("certificate role does not match the node's role");
+            throw new CertificateException(
+                    "the role in the client certificate does not match the node's role in the cluster");
         }
         Instant expires = certificate.getNotAfter().toInstant();
         Instant now = clock.instant();

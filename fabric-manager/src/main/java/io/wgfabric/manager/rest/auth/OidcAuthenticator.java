@@ -185,7 +185,7 @@ public final class OidcAuthenticator implements AutoCloseable {
                 if (!provider.issuer().equals(originalProvider.issuer())
                         || !provider.client().equals(originalProvider.client())
                         || !provider.groupsClaim().equals(originalProvider.groupsClaim())) {
-                    throw new SignInRejectedException("the cluster's identity provider has changed");
+                    throw new SignInRejectedException("the cluster's identity provider has changed; sign in again");
                 }
                 String token = refreshToken;
                 if (token != null && isExpired(provider, claims)) {

@@ -19,7 +19,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.log.LogException;
+import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.http.RequestHandler;
 import io.wgfabric.manager.http.RestRequest;
@@ -131,7 +131,7 @@ public record ProblemDetails(
         if (cause instanceof RejectedException rejected) {
             return of(rejected.rejection());
         }
-        if (cause instanceof LogException logException) {
+        if (cause instanceof ReplicatedLogException logException) {
             return of(logException);
         }
         if (cause instanceof TimeoutException) {
@@ -140,7 +140,7 @@ public record ProblemDetails(
         return internalError();
     }
 
-    private static ProblemDetails of(LogException logException) {
+    private static ProblemDetails of(ReplicatedLogException logException) {
         if (logException.isNoQuorum()) {
             return of(
                     503,

@@ -92,7 +92,10 @@ public final class RestEndpointHelper {
     public static void sendBytes(RestExchange exchange, String type, byte[] bytes) {
         if (!exchange.request().connection().tryReserve(bytes.length)) {
             throw new ProblemDetailsException(
-                    503, ProblemType.OVERLOADED, "too many unread responses; read them, then retry");
+                    503,
+                    ProblemType.OVERLOADED,
+                    "too many unread responses are buffered for this client;"
+                            + " read the earlier responses, then retry");
         }
         exchange.body(type, bytes);
     }

@@ -16,7 +16,7 @@ import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapSigner;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.manager.http.RestResponse;
-import io.wgfabric.manager.rest.NetmapBroadcaster;
+import io.wgfabric.manager.rest.NetmapUpdateSender;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
@@ -197,11 +197,11 @@ class NetmapStreamTest {
 
     @Test
     void batchDelayIsLongerWithManyStreamsOrNone() {
-        assertEquals(NetmapBroadcaster.IDLE_BATCH_DELAY, NetmapBroadcaster.batchDelay(0));
-        assertEquals(NetmapBroadcaster.MIN_BATCH_DELAY, NetmapBroadcaster.batchDelay(1));
-        assertEquals(NetmapBroadcaster.MIN_BATCH_DELAY, NetmapBroadcaster.batchDelay(30));
-        assertEquals(Duration.ofMillis(150), NetmapBroadcaster.batchDelay(300));
-        assertEquals(Duration.ofMillis(500), NetmapBroadcaster.batchDelay(20_000));
+        assertEquals(NetmapUpdateSender.IDLE_BATCH_DELAY, NetmapUpdateSender.batchDelay(0));
+        assertEquals(NetmapUpdateSender.MIN_BATCH_DELAY, NetmapUpdateSender.batchDelay(1));
+        assertEquals(NetmapUpdateSender.MIN_BATCH_DELAY, NetmapUpdateSender.batchDelay(30));
+        assertEquals(Duration.ofMillis(150), NetmapUpdateSender.batchDelay(300));
+        assertEquals(Duration.ofMillis(500), NetmapUpdateSender.batchDelay(20_000));
     }
 
     @Test

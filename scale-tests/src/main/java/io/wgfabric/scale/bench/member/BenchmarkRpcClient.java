@@ -15,7 +15,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A client for a {@link BenchmarkRpcServer} that supports any number of concurrent requests. Thread-safe. */
-public final class BenchmarkRpcClient implements WriteClient {
+public final class BenchmarkRpcClient implements BenchmarkWriteClient {
     private static final int CONNECT_TIMEOUT_MILLIS = 1000;
 
     private final FramedConnection connection;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A jetcd client for a single etcd member. Puts cycle through a small set of keys so that the key index stays small.
  */
-public final class EtcdClient implements WriteClient {
+public final class EtcdClient implements BenchmarkWriteClient {
     private static final int KEY_COUNT = 256;
 
     private final String endpoint;

@@ -1,6 +1,6 @@
 package io.wgfabric.scale.bench.member;
 
-import io.wgfabric.core.log.LogStatus;
+import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.Replica;
 import io.wgfabric.jgroups.JGroupsLog;
 import java.nio.ByteBuffer;
@@ -55,10 +55,10 @@ public final class FabricRaftMemberMain {
     /**
      * Runs the member until it is killed. Member 0 bootstraps the cluster.
      *
-     * @param arguments see {@link MemberConfig#toArguments}
+     * @param arguments see {@link BenchmarkMemberConfig#toArguments}
      */
     public static void main(String[] arguments) throws Exception {
-        MemberConfig config = MemberConfig.parse(arguments);
+        BenchmarkMemberConfig config = BenchmarkMemberConfig.parse(arguments);
         JGroupsLog.Builder builder = JGroupsLog.builder()
                 .cluster("bench")
                 .self(config.id())
@@ -84,7 +84,7 @@ public final class FabricRaftMemberMain {
 
         @Override
         public String status() {
-            LogStatus status = log.status();
+            RaftMemberStatus status = log.status();
             String leader = status.leader() == null ? "-" : status.leader();
             View view = log.channel().getView();
             String coordinator = view == null ? "-" : NameCache.get(view.getCoord());

@@ -69,13 +69,13 @@ public final class UpstreamRaftMemberMain {
     /**
      * Runs the member until it is killed.
      *
-     * @param arguments see {@link MemberConfig#toArguments}
+     * @param arguments see {@link BenchmarkMemberConfig#toArguments}
      */
     public static void main(String[] arguments) throws Exception {
-        MemberConfig config = MemberConfig.parse(arguments);
+        BenchmarkMemberConfig config = BenchmarkMemberConfig.parse(arguments);
         Files.createDirectories(config.dataDirectory());
         List<String> members = IntStream.range(0, config.peers().size())
-                .mapToObj(MemberConfig::id)
+                .mapToObj(BenchmarkMemberConfig::id)
                 .toList();
         RAFT raft = new RAFT()
                 .members(members)
@@ -92,7 +92,7 @@ public final class UpstreamRaftMemberMain {
         }
     }
 
-    private static JChannel createChannel(MemberConfig config, RAFT raft) throws Exception {
+    private static JChannel createChannel(BenchmarkMemberConfig config, RAFT raft) throws Exception {
         InetAddress address = config.bindAddress().getAddress();
         GMS gms = new GMS();
         gms.setJoinTimeout(500);
@@ -119,7 +119,7 @@ public final class UpstreamRaftMemberMain {
         return channel;
     }
 
-    private static TCP createTransport(MemberConfig config) throws IOException {
+    private static TCP createTransport(BenchmarkMemberConfig config) throws IOException {
         TCP tcp = new TCP();
         tcp.setBindAddress(config.bindAddress().getAddress());
         tcp.setBindPort(config.bindAddress().getPort());

@@ -1,0 +1,76 @@
+package io.wgfabric.agent;
+
+import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.wire.Heartbeat;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts a node's heartbeats and suppresses redundant ones while the node is idle. As long as the open watch stream
+ * proves liveness, the node sends a heartbeat only when its status changes, and once every
+ * {@link NodePresenceTracker#IDLE_HEARTBEAT_INTERVAL}. Not thread-safe.
+ */
+final class IdleHeartbeatSuppressor {
+    private static final long IDLE_PERIOD =
+            NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.dividedBy(NodePresenceTracker.HEARTBEAT_INTERVAL);
+
+    /** The number of heartbeats so far, including skipped ones. */
+    private int count;
+
+    /** The number of heartbeats skipped since the last one was sent. */
+    private int skipped;
+
+    /** The status sent in the last heartbeat, or null if the manager did not allow skipping heartbeats. */
+    private @Nullable Heartbeat lastStatus;
+
+    private long stream;
+
+    /**
+     * Skips the heartbeat that is due if it is redundant, and returns whether it was skipped.
+     *
+     * @param openStream the number of the open watch stream, or 0 if there is none
+     * @param status supplies the heartbeat fields whose changes must be reported immediately
+     */
+    boolean trySkip(long openStream, Supplier<Heartbeat> status) {
+        if (lastStatus == null
+                || openStream != stream
+                || skipped + 1 >= IDLE_PERIOD
+                || !lastStatus.equals(status.get())) {
+            return false;
+        }
+        count++;
+        skipped++;
+        return true;
+    }
+
+    /** Returns whether a cycle of {@code period} heartbeats starts at this heartbeat or one just skipped. */
+    boolean isPeriodStart(int period) {
+        return count % period <= skipped;
+    }
+
+    /** Returns whether a cycle of {@code period} heartbeats ends at this heartbeat or one just skipped. */
+    boolean isPeriodEnd(int period) {
+        return (count + 1) % period <= skipped;
+    }
+
+    /** Records that a heartbeat is being sent, which ends idle mode. */
+    void recordSent() {
+        count++;
+        skipped = 0;
+        lastStatus = null;
+    }
+
+    /** Starts skipping heartbeats for as long as the given netmap stream stays open and the status is unchanged. */
+    void enterIdle(long openStream, Heartbeat status) {
+        stream = openStream;
+        lastStatus = openStream == 0 ? null : status;
+    }
+
+    boolean isIdle() {
+        return lastStatus != null;
+    }
+
+    int count() {
+        return count;
+    }
+}

@@ -1,0 +1,131 @@
+package io.wgfabric.agent.paths;
+
+import io.wgfabric.api.net.Address;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notifies peers through the tunnel when this node abandons a direct path or changes its endpoint. It also receives
+ * their notifications. Each signal is one byte. A <em>leave</em> signal means that the sender is abandoning an
+ * unresponsive direct path. A path can fail in one direction only, and the end that still receives traffic would
+ * otherwise notice seconds later. An <em>announce</em> signal needs no receiver, because WireGuard learns the sender's
+ * new endpoint from any packet.
+ *
+ * <p>WireGuard authenticates the sender, and a signal affects only the sender's own path. A lost or blocked signal
+ * causes only a short delay. Non-blocking; not thread-safe.
+ */
+public final class PeerPathChangeNotifier implements AutoCloseable {
+    /** The UDP port for signals, bound only to this node's overlay address. */
+    public static final int PORT = 51_819;
+
+    private static final Logger LOGGER = System.getLogger(PeerPathChangeNotifier.class.getName());
+    private static final byte LEAVE = 1;
+    private static final byte ANNOUNCE = 2;
+    private static final int BUFFER_BYTES = 64;
+
+    /** The maximum number of signals to read per call. The remainder wait for the next pass. */
+    private static final int MAX_BATCH = 1_000;
+
+    private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+    private @Nullable DatagramChannel channel;
+    private @Nullable Address boundAddress;
+
+    /**
+     * Returns the peers that have abandoned their direct path to this node since the last call.
+     *
+     * @param localAddress this node's overlay address, to which the socket is bound from now on
+     */
+    public Set<Address> receiveLeaves(Address localAddress) {
+        Set<Address> senders = new TreeSet<>();
+        try {
+            DatagramChannel socket = ensureBound(localAddress);
+            for (int i = 0; i < MAX_BATCH; i++) {
+                buffer.clear();
+                if (!(socket.receive(buffer) instanceof InetSocketAddress from)) {
+                    return senders;
+                }
+                if (buffer.position() == 1 && buffer.get(0) == LEAVE) {
+                    senders.add(Address.of(from.getAddress()));
+                }
+            }
+        } catch (IOException e) {
+            LOGGER.log(
+                    Level.DEBUG,
+                    "Cannot receive path change notifications from peers on {0}; failover may be slower: {1}",
+                    localAddress,
+                    e.getMessage());
+            close();
+        }
+        return senders;
+    }
+
+    /** Notifies peers that this node is abandoning its direct path to them. Call it before the paths are removed. */
+    public void sendLeave(Collection<Address> nodes) {
+        send(LEAVE, nodes);
+    }
+
+    /** Sends a packet to each peer so that its WireGuard learns this node's current endpoint. */
+    public void sendAnnounce(Collection<Address> nodes) {
+        send(ANNOUNCE, nodes);
+    }
+
+    private void send(byte signal, Collection<Address> nodes) {
+        DatagramChannel socket = channel;
+        if (socket == null) {
+            return;
+        }
+        for (Address node : nodes) {
+            try {
+                socket.send(ByteBuffer.wrap(new byte[] {signal}), new InetSocketAddress(node.toInetAddress(), PORT));
+            } catch (IOException e) {
+                LOGGER.log(
+                        Level.DEBUG,
+                        "Cannot notify peer {0} that the network path to it has changed: {1}",
+                        node,
+                        e.getMessage());
+            }
+        }
+    }
+
+    private DatagramChannel ensureBound(Address localAddress) throws IOException {
+        DatagramChannel socket = channel;
+        if (socket != null && Objects.equals(localAddress, boundAddress)) {
+            return socket;
+        }
+        close();
+        DatagramChannel opened =
+                DatagramChannel.open(localAddress.isV4() ? StandardProtocolFamily.INET : StandardProtocolFamily.INET6);
+        channel = opened;
+        opened.configureBlocking(false);
+        opened.bind(new InetSocketAddress(localAddress.toInetAddress(), PORT));
+        boundAddress = localAddress;
+        return opened;
+    }
+
+    @Override
+    public void close() {
+        DatagramChannel socket = channel;
+        channel = null;
+        boundAddress = null;
+        if (socket != null) {
+            try {
+                socket.close();
+            } catch (IOException e) {
+                LOGGER.log(
+                        Level.DEBUG,
+                        "Failed to close the UDP socket for path change notifications: {0}",
+                        e.getMessage());
+            }
+        }
+    }
+}

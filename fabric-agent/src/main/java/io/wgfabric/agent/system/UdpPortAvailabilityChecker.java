@@ -1,0 +1,31 @@
+package io.wgfabric.agent.system;
+
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.SocketException;
+
+/** Preflight checks that local UDP ports are available. */
+public final class UdpPortAvailabilityChecker {
+    private UdpPortAvailabilityChecker() {}
+
+    /**
+     * Checks that the UDP ports of the main and spare WireGuard interfaces are available.
+     *
+     * @throws NetworkConfigException if one is in use; the message names the option that changes it
+     */
+    public static void requireFreeWireGuard(int mainPort, int sparePort) {
+        requireFree(mainPort, "--wireguard-port");
+        requireFree(sparePort, "--spare-port");
+    }
+
+    private static void requireFree(int port, String option) {
+        try (DatagramSocket socket = new DatagramSocket(null)) {
+            socket.bind(new InetSocketAddress(port));
+        } catch (SocketException e) {
+            throw new NetworkConfigException(
+                    "cannot bind UDP port " + port + " (" + e.getMessage()
+                            + "); stop the program that uses it, or choose another port with " + option,
+                    e);
+        }
+    }
+}

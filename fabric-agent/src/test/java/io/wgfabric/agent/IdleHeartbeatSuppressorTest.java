@@ -1,0 +1,74 @@
+package io.wgfabric.agent;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.core.wire.Heartbeat;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class IdleHeartbeatSuppressorTest {
+    private final IdleHeartbeatSuppressor suppressor = new IdleHeartbeatSuppressor();
+
+    private static Heartbeat heartbeat(long revision) {
+        return new Heartbeat(1, new Revision(revision), new Revision(revision), "0", "kernel", 3);
+    }
+
+    /** Returns the sequence numbers of the heartbeats sent, negated for those that also go to a secondary manager. */
+    private List<Integer> sent(int count, boolean idleAllowed) {
+        List<Integer> sent = new ArrayList<>();
+        for (int beat = 1; beat <= count; beat++) {
+            if (!suppressor.trySkip(1, () -> heartbeat(1))) {
+                sent.add(suppressor.isPeriodEnd(3) ? -beat : beat);
+                suppressor.recordSent();
+                if (idleAllowed) {
+                    suppressor.enterIdle(1, heartbeat(1));
+                }
+            }
+        }
+        return sent;
+    }
+
+    @Test
+    void sendsEveryHeartbeatUnlessManagerAllowsIdle() {
+        assertEquals(List.of(1, 2, -3, 4, 5, -6), sent(6, false));
+    }
+
+    @Test
+    void idleNodeSendsEveryFifthHeartbeatToTwoManagers() {
+        assertEquals(List.of(1, -6, -11, -16), sent(20, true));
+    }
+
+    @Test
+    void statusChangeOrNewStreamEndsIdleMode() {
+        suppressor.enterIdle(1, heartbeat(1));
+        assertFalse(suppressor.trySkip(1, () -> heartbeat(2)));
+        assertFalse(suppressor.trySkip(0, () -> heartbeat(1)), "must not skip after the watch stream has closed");
+        assertFalse(
+                suppressor.trySkip(2, () -> heartbeat(1)),
+                "must not skip on a new stream, which may go to another manager");
+        assertTrue(suppressor.trySkip(1, () -> heartbeat(1)));
+        suppressor.recordSent();
+        assertFalse(suppressor.trySkip(1, () -> heartbeat(1)), "must not skip if the last heartbeat got no response");
+        suppressor.enterIdle(0, heartbeat(1));
+        assertFalse(suppressor.trySkip(0, () -> heartbeat(1)), "idle mode requires an open watch stream");
+    }
+
+    @Test
+    void periodicTaskRunsEvenIfItsHeartbeatWasSkipped() {
+        List<Integer> runs = new ArrayList<>();
+        for (int beat = 0; beat < 40; beat++) {
+            if (!suppressor.trySkip(1, () -> heartbeat(1))) {
+                if (suppressor.isPeriodStart(12)) {
+                    runs.add(beat);
+                }
+                suppressor.recordSent();
+                suppressor.enterIdle(1, heartbeat(1));
+            }
+        }
+        assertEquals(List.of(0, 15, 25), runs);
+    }
+}

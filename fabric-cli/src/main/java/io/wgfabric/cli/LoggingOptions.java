@@ -1,0 +1,43 @@
+package io.wgfabric.cli;
+
+import io.wgfabric.cli.logging.ConsoleLogging;
+import io.wgfabric.cli.support.FastArgParser;
+import java.util.Locale;
+import picocli.CommandLine.Option;
+
+/** Logging options of the long-running commands. */
+final class LoggingOptions {
+
+    /** The output format of log records. */
+    enum LogFormat {
+        TEXT,
+        JSON;
+
+        /** Returns the lowercase name used on the command line. */
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    @Option(
+            names = "--log-format",
+            paramLabel = "text|json",
+            defaultValue = "${env:FABRIC_LOG_FORMAT:-text}",
+            description =
+                    "Log format: text, or json for one JSON object per line (env FABRIC_LOG_FORMAT). Default: text.")
+    private LogFormat format = LogFormat.TEXT;
+
+    void readOptions(FastArgParser parser) {
+        format = LogFormat.valueOf(parser.consume("--log-format", "FABRIC_LOG_FORMAT")
+                .orElse("text")
+                .toUpperCase(Locale.ROOT));
+    }
+
+    /** Applies the options to all subsequent log records. */
+    void apply() {
+        if (format == LogFormat.JSON) {
+            ConsoleLogging.useJson();
+        }
+    }
+}

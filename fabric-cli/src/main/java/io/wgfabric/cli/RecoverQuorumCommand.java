@@ -1,0 +1,99 @@
+package io.wgfabric.cli;
+
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.cli.support.ApiClientOptions;
+import io.wgfabric.manager.server.QuorumRecovery;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Implements {@code fabric server recover}, which restarts a cluster from one manager after quorum is lost. */
+@Command(
+        name = "recover",
+        description = "Recover from permanent loss of quorum by making this manager the only one."
+                + " It keeps its state; the other managers are removed and must join as new"
+                + " ones. Run this only on the manager with the highest revision.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  fabric server recover                                 show the plan",
+            "  fabric server recover --yes --reason \"two disks failed\"",
+        })
+final class RecoverQuorumCommand implements Callable<Integer> {
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            description = "Data directory of the manager (env FABRIC_DATA). Default: /var/lib/fabric.")
+    private @Nullable Path dataDir;
+
+    @Option(
+            names = "--reason",
+            paramLabel = "REASON",
+            defaultValue = "a majority of the managers is lost",
+            description = "Reason to record in the audit log. Default: \"${DEFAULT-VALUE}\".")
+    private String reason = "";
+
+    @Option(names = "--yes", description = "Perform the recovery. Default: only show the plan.")
+    private boolean yes;
+
+    @Override
+    public Integer call() throws IOException {
+        if (spec == null) {
+            throw new IllegalStateException("field was not injected by picocli");
+        }
+        PrintWriter out = spec.commandLine().getOut();
+        Path directory = ApiClientOptions.resolveDataDir(dataDir);
+        try (QuorumRecovery recovery = QuorumRecovery.open(
+                directory, ServerCommand.environment(spec.commandLine().getErr()))) {
+            QuorumRecovery.RecoveryPlan plan = recovery.plan();
+            printPlan(plan, out);
+            if (!yes) {
+                out.println();
+                out.println("Nothing was changed. If the other managers are permanently lost, rerun with --yes.");
+                out.flush();
+                return 0;
+            }
+            out.flush();
+            Revision revision = recovery.execute(currentUser(), reason);
+            out.println();
+            out.println("Recovery complete: epoch " + plan.epoch() + " starts at revision " + revision + " with "
+                    + plan.survivor() + " as the only manager. Start it, then add more managers:");
+            out.println();
+            out.println("    fabric server run --data " + directory);
+            out.println("    fabric token create --role manager --data " + directory);
+            out.flush();
+            return 0;
+        }
+    }
+
+    private static void printPlan(QuorumRecovery.RecoveryPlan plan, PrintWriter out) {
+        out.println("Cluster " + plan.cluster() + " will continue from revision " + plan.revision() + " in epoch "
+                + plan.epoch() + " with " + plan.survivor() + " (" + plan.node() + ") as the only manager.");
+        out.println(
+                plan.dropped().isEmpty()
+                        ? "No other managers will be removed."
+                        : "Managers to be permanently removed: " + String.join(", ", plan.dropped()) + ".");
+        if (!plan.wasVoter()) {
+            out.println("This manager was not a voter and may be missing many committed"
+                    + " changes. Check for a more up-to-date manager first.");
+        }
+        if (plan.inProgress()) {
+            out.println("A previous recovery was started but did not finish.");
+        }
+    }
+
+    /** Returns the OS user name to record in the audit log. */
+    static String currentUser() {
+        String name = System.getProperty("user.name", "");
+        String nonBlank = name.isBlank() ? "unknown" : name;
+        return nonBlank.length() <= 64 ? nonBlank : nonBlank.substring(0, 64);
+    }
+}

@@ -1,0 +1,96 @@
+package io.wgfabric.cli;
+
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.cli.support.PassphraseOptions;
+import io.wgfabric.manager.server.BackupRestorer;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Implements {@code fabric restore}, which creates a manager from a backup. */
+@Command(
+        name = "restore",
+        description = "Create a new manager from a backup after all managers are lost."
+                + " The backup is verified before anything is changed.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  fabric restore fabric.backup --backup-key sealing.key --check",
+            "  fabric restore fabric.backup --backup-key sealing.key --name m1",
+        })
+final class RestoreBackupCommand implements Callable<Integer> {
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    @Mixin
+    private ServerOptions options = new ServerOptions();
+
+    @Mixin
+    private PassphraseOptions passphrase = new PassphraseOptions();
+
+    @Parameters(paramLabel = "FILE", description = "Backup file written by 'fabric backup'.")
+    private @Nullable Path file;
+
+    @Option(
+            names = "--backup-key",
+            paramLabel = "FILE",
+            description = "The sealing.key file from any manager of the backed-up cluster.")
+    private @Nullable Path backupKey;
+
+    @Option(
+            names = "--reason",
+            paramLabel = "REASON",
+            defaultValue = "restored from a backup",
+            description = "Reason to record in the audit log. Default: \"${DEFAULT-VALUE}\".")
+    private String reason = "";
+
+    @Option(names = "--check", description = "Verify the backup and print a summary without restoring it.")
+    private boolean verifyOnly;
+
+    @Override
+    public Integer call() throws IOException {
+        if (spec == null || file == null) {
+            throw new IllegalStateException("field was not injected by picocli");
+        }
+        BackupRestorer restore = BackupRestorer.verify(file, backupKey, passphrase);
+        PrintWriter out = spec.commandLine().getOut();
+        BackupRestorer.BackupSummary contents = restore.summary();
+        out.println("Backup verified: cluster " + contents.cluster() + ", epoch " + contents.epoch() + ", revision "
+                + contents.revision() + ", " + contents.nodes() + " nodes, " + contents.tokens() + " tokens, managers "
+                + String.join(", ", contents.managers()) + ".");
+        out.println("State digest  " + contents.digest().hex());
+        out.flush();
+        if (verifyOnly) {
+            return 0;
+        }
+        ServerSettings settings = options.settings();
+        Revision revision = restore.execute(
+                options.dataDir(),
+                settings,
+                RecoverQuorumCommand.currentUser(),
+                reason,
+                ServerCommand.environment(spec.commandLine().getErr()).withPassphrase(passphrase));
+        out.println();
+        out.println("Restore complete: epoch " + (contents.epoch() + 1) + " starts at revision " + revision + " with "
+                + settings.name() + " as the only manager. Start it, then add more managers:");
+        out.println();
+        out.println("    fabric server run --data " + options.dataDir());
+        out.println("    fabric token create --role manager --data " + options.dataDir());
+        out.println();
+        out.println("Peers reconnect automatically if it has a previous manager's address."
+                + " Otherwise, run on each peer: fabric peer run --manager " + settings.advertise() + ":"
+                + settings.advertisedPort());
+        out.println("Revocations, quarantines and removals made after the"
+                + " backup are lost. Review and repeat them now.");
+        out.flush();
+        return 0;
+    }
+}

@@ -1,0 +1,224 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.output.YamlCodec;
+import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.core.wire.ApiResponses.PolicyImpact;
+import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
+import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
+import io.wgfabric.core.wire.ApiResponses.UnfilteredNode;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.Response;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+
+/** Implements {@code fabric policy}, which manages the access policy (ACL). */
+@Command(
+        name = "policy",
+        description = "Manage the access policy (ACL). Without a policy, all traffic between nodes is allowed.",
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  fabric policy set policy.yaml",
+            "  fabric policy explain web-1 db-1 tcp/5432",
+        })
+@Subcommands({
+    AccessPolicyCommand.SetCommand.class,
+    AccessPolicyCommand.ShowCommand.class,
+    AccessPolicyCommand.TestCommand.class,
+    AccessPolicyCommand.ExplainCommand.class,
+    AccessPolicyCommand.HistoryCommand.class,
+    AccessPolicyCommand.RevertCommand.class
+})
+public final class AccessPolicyCommand {
+    /** The largest policy that the managers accept, in bytes. */
+    private static final long MAX_BYTES = 64 << 10;
+
+    private static AccessPolicy read(Path file) throws IOException {
+        return YamlCodec.convert(YamlCodec.read(file, MAX_BYTES, "rules"), AccessPolicy.class, file);
+    }
+
+    @Command(
+            name = "set",
+            description = "Apply an access policy if its tests pass. Traffic that no rule allows is denied.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric policy set policy.yaml")
+    static final class SetCommand extends ApiCommand {
+        @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/POLICY.md.")
+        private Path file = Path.of("");
+
+        @Override
+        public Integer call() throws IOException {
+            AccessPolicy policy = read(file);
+            printer.print(client.api().setPolicy(policy), effect -> "Applied the policy: " + formatSummary(effect));
+            return 0;
+        }
+    }
+
+    private static String formatSummary(PolicyImpact effect) {
+        int tests = effect.tests();
+        return pluralize(effect.rules(), "rule") + (tests == 0 ? "" : ", " + pluralize(tests, "test") + " passed")
+                + ".\n" + formatImpact(effect);
+    }
+
+    private static String pluralize(int number, String noun) {
+        return number + " " + noun + (number == 1 ? "" : "s");
+    }
+
+    private static String formatImpact(PolicyImpact effect) {
+        return effect.pairs() == null
+                ? ""
+                : "Access is reduced for " + effect.closed() + " of " + effect.pairs() + " node pairs and extended for "
+                        + effect.opened() + ".\n";
+    }
+
+    @Command(
+            name = "test",
+            description = "Run a policy's tests and show its impact without applying it.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric policy test policy.yaml")
+    static final class TestCommand extends ApiCommand {
+        @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/POLICY.md.")
+        private Path file = Path.of("");
+
+        @Override
+        public Integer call() throws IOException {
+            AccessPolicy policy = read(file);
+            Response<PolicyImpact> response = client.api().testPolicy(policy);
+            List<String> failures = response.value().failures();
+            printer.print(response, effect -> {
+                StringBuilder text = new StringBuilder();
+                failures.forEach(failure -> text.append(failure).append('\n'));
+                return text + (failures.isEmpty() ? "The policy is valid: " + formatSummary(effect) : "");
+            });
+            return failures.isEmpty() ? 0 : 1;
+        }
+    }
+
+    @Command(
+            name = "show",
+            description = "Show the active policy in the format of 'fabric policy"
+                    + " set', and any nodes that do not enforce it.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric policy show > policy.yaml")
+    static final class ShowCommand extends ApiCommand {
+        @Override
+        public Integer call() throws IOException {
+            Response<PolicyResponse> response = client.api().getPolicy();
+            printer.print(response, active -> format(active, response.json().path("policy")));
+            return 0;
+        }
+
+        /** @param policy the policy as received, so that the output omits no unknown field */
+        private static String format(PolicyResponse active, JsonNode policy) {
+            if (active.policy() == null) {
+                return "# No policy is set: all traffic between nodes is allowed.\n";
+            }
+            StringBuilder text = new StringBuilder(512);
+            text.append("# version " + active.version() + ", set by " + active.by() + " at " + active.since() + '\n');
+            for (UnfilteredNode node : active.unfiltered()) {
+                text.append("# " + node.name() + " does not enforce the policy: " + node.why() + '\n');
+            }
+            return text.append(YamlCodec.format(policy)).toString();
+        }
+    }
+
+    @Command(
+            name = "explain",
+            description = "Show whether a connection is allowed, and by which rule.",
+            footerHeading = "%nExamples:%n",
+            footer = {"  fabric policy explain web-1 db-1 tcp/5432", "  fabric policy explain web-1 192.168.7.9 icmp"})
+    static final class ExplainCommand extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "FROM", description = "Source: a node name, ID or address.")
+        private String from = "";
+
+        @Parameters(
+                index = "1",
+                paramLabel = "TO",
+                description = "Destination: a node name, ID or address, an address"
+                        + " or prefix in a routed subnet, or 'internet'.")
+        private String to = "";
+
+        @Parameters(
+                index = "2",
+                paramLabel = "PROTO/PORT",
+                description = "Protocol and port, e.g. tcp/5432, udp/53 or icmp.")
+        private String port = "";
+
+        @Override
+        public Integer call() throws IOException {
+            printer.print(
+                    client.api().explainPolicy(from, to, port),
+                    verdict -> (verdict.open() ? "allowed: " : "denied: ") + verdict.why() + '\n');
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "history",
+            description = "List recent policy versions. The last one is active.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric policy history")
+    static final class HistoryCommand extends ApiCommand {
+        @Override
+        public Integer call() throws IOException {
+            printer.print(client.api().listPolicyVersions(), versions -> {
+                Instant now = Instant.now();
+                TextTable table = new TextTable("VERSION", "CREATED", "AUTHOR", "RULES");
+                versions.forEach(version -> table.row(
+                        version.version(),
+                        TimeFormat.formatRelative(version.since(), now),
+                        version.by(),
+                        Objects.toString(version.rules(), "none (allow all)")));
+                return table.toString();
+            });
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "revert",
+            description = "Restore an earlier policy as a new version.",
+            footerHeading = "%nExamples:%n",
+            footer = {"  fabric policy revert", "  fabric policy revert 0      remove the policy and allow all traffic"
+            })
+    static final class RevertCommand extends ApiCommand {
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "VERSION",
+                description =
+                        "Version from 'fabric policy history', or 0 for no policy. Default: the previous version.")
+        private @Nullable Integer version;
+
+        @Override
+        public Integer call() throws IOException {
+            FabricClient api = client.api();
+            Response<List<PolicyVersionInfo>> history = api.listPolicyVersions();
+            List<Integer> versions =
+                    history.value().stream().map(PolicyVersionInfo::version).toList();
+            int newest = versions.isEmpty() ? 0 : versions.get(versions.size() - 1);
+            int target = version == null ? newest - 1 : version;
+            if (target < 0 || (target > 0 && !versions.contains(target))) {
+                throw new IllegalArgumentException(
+                        "policy version " + target + " not found; see 'fabric policy history'");
+            }
+            // The policy is sent back as received, because an unknown field could restrict access.
+            JsonNode policy = history.json().path(versions.indexOf(target)).path("policy");
+            printer.print(
+                    policy.isMissingNode() ? api.removePolicy() : api.setPolicyJson(policy),
+                    effect -> policy.isMissingNode()
+                            ? "Removed the policy: all traffic between nodes is allowed.\n" + formatImpact(effect)
+                            : "Restored policy version " + target + ": " + formatSummary(effect));
+            return 0;
+        }
+    }
+}

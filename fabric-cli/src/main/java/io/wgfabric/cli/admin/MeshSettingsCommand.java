@@ -1,0 +1,143 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.cli.output.TableCellFormatter;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.core.wire.ApiResponses.MeshResponse;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.Response;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
+
+/** Implements {@code fabric mesh}, which manages cluster-wide mesh settings. */
+@Command(
+        name = "mesh",
+        description = "Manage mesh settings: topology, automatic key rotation and pre-shared keys.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  fabric mesh show", "  fabric mesh set --rotate-every 30d"})
+@Subcommands({MeshSettingsCommand.ShowCommand.class, MeshSettingsCommand.SetCommand.class})
+public final class MeshSettingsCommand {
+    public static final class TopologyConverter implements ITypeConverter<Topology> {
+        @Override
+        public Topology convert(String text) {
+            try {
+                return Topology.parse(text);
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    /** Converts a duration, or {@code never} to zero. */
+    static final class RotationIntervalConverter implements ITypeConverter<Duration> {
+        @Override
+        public Duration convert(String text) throws Exception {
+            return text.equals("never") ? Duration.ZERO : new TimeFormat.DurationConverter().convert(text);
+        }
+    }
+
+    /** An on/off option value. Picocli would treat a boolean as a flag without a value. */
+    private enum Toggle {
+        ON,
+        OFF
+    }
+
+    static final class ToggleConverter implements ITypeConverter<Toggle> {
+        @Override
+        public Toggle convert(String text) {
+            return switch (text) {
+                case "on" -> Toggle.ON;
+                case "off" -> Toggle.OFF;
+                default -> throw new TypeConversionException("must be 'on' or 'off'");
+            };
+        }
+    }
+
+    @Command(
+            name = "show",
+            description = "Show the topology, hubs, key rotation interval and pre-shared key setting.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric mesh show -o json")
+    static final class ShowCommand extends ApiCommand {
+        @Override
+        public Integer call() throws IOException {
+            printer.print(client.api().getMesh(), MeshSettingsCommand::format);
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "set",
+            description = "Change mesh settings. Omitted settings are unchanged, and tunnels"
+                    + " that remain in the topology are not interrupted.",
+            footerHeading = "%nExamples:%n",
+            footer = {
+                "  fabric mesh set --topology hub         route peer traffic through the hubs",
+                "  fabric mesh set --rotate-every 30d     rotate node keys monthly",
+                "  fabric mesh set --rotate-every never",
+                "  fabric mesh set --pre-shared-keys on   takes effect as node keys rotate",
+            })
+    static final class SetCommand extends ApiCommand {
+        @Option(
+                names = "--topology",
+                paramLabel = "mesh|hub",
+                converter = TopologyConverter.class,
+                description = "Topology: mesh (a tunnel between every pair of nodes) or hub (hub-and-spoke).")
+        private @Nullable Topology topology;
+
+        @Option(
+                names = "--rotate-every",
+                paramLabel = "DURATION",
+                converter = RotationIntervalConverter.class,
+                description = "Interval for automatic WireGuard key rotation, e.g. 12h or 30d, or 'never'.")
+        private @Nullable Duration rotateEvery;
+
+        @Option(
+                names = "--pre-shared-keys",
+                paramLabel = "on|off",
+                converter = ToggleConverter.class,
+                description =
+                        "Add a pre-shared key (PSK) to every tunnel. Requires all agents to run this version or newer.")
+        private @Nullable Toggle presharedKeys;
+
+        @Override
+        public Integer call() throws IOException {
+            FabricClient api = client.api();
+            if (presharedKeys != null && (topology != null || rotateEvery != null)) {
+                updateSettings(api);
+            }
+            printer.print(
+                    presharedKeys == null ? updateSettings(api) : api.setPresharedKeys(presharedKeys == Toggle.ON),
+                    MeshSettingsCommand::format);
+            return 0;
+        }
+
+        private Response<MeshResponse> updateSettings(FabricClient api) {
+            MeshResponse current = api.getMesh().value();
+            String newTopology = topology == null ? current.topology() : topology.text();
+            long seconds = rotateEvery == null
+                    ? Objects.requireNonNullElse(current.rotateEverySeconds(), 0L)
+                    : rotateEvery.toSeconds();
+            return api.setMesh(new ApiRequests.MeshSettingsRequest(newTopology, seconds > 0 ? seconds : null));
+        }
+    }
+
+    private static String format(MeshResponse mesh) {
+        Long seconds = mesh.rotateEverySeconds();
+        long pendingNodes = mesh.toBeRotated();
+        return "Topology      " + mesh.topology() + "\nHubs          " + TableCellFormatter.join(mesh.hubs())
+                + "\nKey rotation  "
+                + (seconds == null ? "on demand" : "every " + TimeFormat.formatDuration(Duration.ofSeconds(seconds)))
+                + "\nPSKs          " + (mesh.presharedKeys() ? "on" : "off")
+                + (pendingNodes == 0 ? "" : ", " + pendingNodes + " nodes pending key rotation") + '\n';
+    }
+}

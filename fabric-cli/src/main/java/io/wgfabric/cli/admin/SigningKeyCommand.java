@@ -1,0 +1,150 @@
+package io.wgfabric.cli.admin;
+
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.cli.output.ConfirmationPrompt;
+import io.wgfabric.cli.output.TableCellFormatter;
+import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.cli.output.TimeFormat;
+import io.wgfabric.cli.support.ApiCommand;
+import io.wgfabric.cli.support.Subcommands;
+import io.wgfabric.core.wire.SigningKeyInfo;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
+
+/** Implements {@code fabric key}, which manages the cluster's signing keys. */
+@Command(
+        name = "key",
+        description = "List and rotate the keys that sign join tokens, netmaps and certificates.",
+        footerHeading = "%nExamples:%n",
+        footer = {"  fabric key list", "  fabric key rotate token"})
+@Subcommands({
+    SigningKeyCommand.ListCommand.class,
+    SigningKeyCommand.RotateCommand.class,
+    SigningKeyCommand.RetireCommand.class
+})
+public final class SigningKeyCommand {
+
+    /** Parses and completes the keys' display names. */
+    static final class KeyNames implements ITypeConverter<SigningKeyType>, Iterable<String> {
+        @Override
+        public SigningKeyType convert(String text) {
+            return Stream.of(SigningKeyType.values())
+                    .filter(key -> displayName(key).equals(text))
+                    .findFirst()
+                    .orElseThrow(() -> new TypeConversionException("must be one of " + String.join(", ", this)));
+        }
+
+        @Override
+        public Iterator<String> iterator() {
+            return Stream.of(SigningKeyType.values())
+                    .map(SigningKeyCommand::displayName)
+                    .iterator();
+        }
+    }
+
+    private static String displayName(SigningKeyType key) {
+        return TableCellFormatter.label(key.text());
+    }
+
+    @Command(
+            name = "list",
+            aliases = "ls",
+            description = "List the signing keys and their rotation state.",
+            footerHeading = "%nExamples:%n",
+            footer = "  fabric key list")
+    static final class ListCommand extends ApiCommand {
+        @Override
+        public Integer call() throws IOException {
+            printer.print(client.api().listSigningKeys(), SigningKeyCommand::table);
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "rotate",
+            description = "Rotate a signing key. The old key is retired once nothing depends on it.",
+            footerHeading = "%nExamples:%n",
+            footer = {"  fabric key rotate token", "  fabric key rotate netmap", "  fabric key rotate ca"})
+    static final class RotateCommand extends ApiCommand {
+        @Parameters(
+                paramLabel = "KEY",
+                converter = KeyNames.class,
+                completionCandidates = KeyNames.class,
+                description = "Key to rotate: token (signs join tokens), netmap (signs"
+                        + " node configurations) or ca (signs certificates).")
+        private SigningKeyType key = SigningKeyType.TOKEN;
+
+        @Override
+        public Integer call() throws IOException {
+            printer.print(
+                    client.api().rotateSigningKey(key),
+                    row -> "Published key " + row.newest()
+                            + "; it becomes active in a few seconds. See 'fabric key list'.\n");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "retire",
+            description = "Immediately stop trusting the old key of a rotation. With --yes, proceed even"
+                    + " if this locks out nodes that still have a certificate from the old CA.",
+            footerHeading = "%nExamples:%n",
+            footer = {"  fabric key retire token", "  fabric key retire ca --yes"})
+    static final class RetireCommand extends ApiCommand {
+        @Parameters(
+                paramLabel = "KEY",
+                converter = KeyNames.class,
+                completionCandidates = KeyNames.class,
+                description = "Key to retire: token (signs join tokens), netmap (signs"
+                        + " node configurations) or ca (signs certificates).")
+        private SigningKeyType key = SigningKeyType.TOKEN;
+
+        @Mixin
+        private ConfirmationPrompt confirmation = new ConfirmationPrompt();
+
+        @Override
+        public Integer call() throws IOException {
+            SigningKeyInfo current = client.api().listSigningKeys().value().stream()
+                    .filter(row -> row.key().equals(key.text()))
+                    .findFirst()
+                    .orElseThrow();
+            int outdatedNodes = current.oldest() < current.used() ? Objects.requireNonNullElse(current.behind(), 0) : 0;
+            if (outdatedNodes > 0 && !confirmation.isPreconfirmed()) {
+                throw new IOException(
+                        outdatedNodes + " node(s) may not have a certificate from the new CA and would have to rejoin;"
+                                + " wait until 'fabric key list' shows no outdated nodes, or rerun with --yes");
+            }
+            confirmation.require("Stop trusting everything signed by the old " + displayName(key) + " key?");
+            printer.print(
+                    client.api().retireSigningKey(key, current.oldest()),
+                    row -> "Only key " + row.used() + " is trusted now.\n");
+            return 0;
+        }
+    }
+
+    private static String table(List<SigningKeyInfo> keys) {
+        Instant now = Instant.now();
+        TextTable table = new TextTable("KEY", "STATE", "ACTIVE", "OLDEST", "NEWEST", "SINCE", "OUTDATED NODES");
+        for (SigningKeyInfo key : keys) {
+            String since = key.newest() == 1 ? "-" : TimeFormat.formatRelative(key.since(), now);
+            table.row(
+                    TableCellFormatter.label(key.key()),
+                    TableCellFormatter.label(key.state()),
+                    key.used(),
+                    key.oldest(),
+                    key.newest(),
+                    since,
+                    TableCellFormatter.text(key.behind()));
+        }
+        return table.toString();
+    }
+}

@@ -1,0 +1,123 @@
+package io.wgfabric.cli.doctor;
+
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.wire.StatusResponse;
+import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.client.FabricClientException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
+
+/** Queries all known managers in parallel. */
+final class ManagerStatusCollector {
+    /** The maximum number of times to query the managers while waiting for all to report the same revision. */
+    private static final int MAX_READS = 3;
+
+    /** The maximum number of newly discovered managers to query in addition to the known ones. A cluster has fewer. */
+    private static final int MAX_DISCOVERED = 32;
+
+    private static final int PARALLELISM = 8;
+
+    private final ControlClient client;
+    private final ClockOffsetProbe clockProbe;
+
+    /**
+     * Creates a probe that queries managers through the given client.
+     *
+     * @param trust decides which managers the client trusts
+     */
+    ManagerStatusCollector(ControlClient client, ClusterTrustManager trust, InstantSource clock) {
+        this.client = client;
+        clockProbe = new ClockOffsetProbe(trust, clock);
+    }
+
+    /**
+     * Queries the known managers, then any others that they list. Blocks until the slowest one responds or times out.
+     */
+    List<ManagerReport> probeAll() {
+        ExecutorService executor = Executors.newFixedThreadPool(PARALLELISM);
+        try {
+            Set<String> known = new LinkedHashSet<>(client.managers());
+            List<ManagerReport> reports = new ArrayList<>(probe(List.copyOf(known), executor));
+            Set<String> discovered = new LinkedHashSet<>();
+            for (ManagerReport report : reports) {
+                apiAddresses(report.status()).forEach(discovered::add);
+            }
+            discovered.removeAll(known);
+            reports.addAll(probe(discovered.stream().limit(MAX_DISCOVERED).toList(), executor));
+            for (int i = 1; i < MAX_READS && countStateVersions(reports) > 1; i++) {
+                reports = refresh(reports, executor);
+            }
+            return distinct(reports);
+        } finally {
+            executor.shutdownNow();
+        }
+    }
+
+    private static List<String> apiAddresses(@Nullable StatusResponse status) {
+        return status == null
+                ? List.of()
+                : status.managers().stream()
+                        .map(ManagerInfo::api)
+                        .filter(api -> !api.isEmpty())
+                        .toList();
+    }
+
+    private List<ManagerReport> probe(List<String> managers, ExecutorService executor) {
+        List<CompletableFuture<ManagerReport>> futures = managers.stream()
+                .map(manager -> CompletableFuture.supplyAsync(() -> probe(manager), executor))
+                .toList();
+        return futures.stream().map(CompletableFuture::join).toList();
+    }
+
+    private List<ManagerReport> refresh(List<ManagerReport> reports, ExecutorService executor) {
+        List<CompletableFuture<ManagerReport>> futures = reports.stream()
+                .map(report -> report.status() == null
+                        ? CompletableFuture.completedFuture(report)
+                        : CompletableFuture.supplyAsync(() -> fetchStatus(report), executor))
+                .toList();
+        return new ArrayList<>(futures.stream().map(CompletableFuture::join).toList());
+    }
+
+    private ManagerReport probe(String manager) {
+        return fetchStatus(new ManagerReport(manager, clockProbe.offset(manager).orElse(null), null, null));
+    }
+
+    private ManagerReport fetchStatus(ManagerReport report) {
+        try {
+            StatusResponse status = FabricClient.using(client.forManagers(report.address()))
+                    .getStatus()
+                    .value();
+            return new ManagerReport(report.address(), report.clockOffset(), status, null);
+        } catch (FabricClientException e) {
+            return new ManagerReport(report.address(), report.clockOffset(), null, e);
+        }
+    }
+
+    private static long countStateVersions(List<ManagerReport> reports) {
+        return reports.stream()
+                .filter(report -> report.status() != null)
+                .map(ManagerReport::stateVersion)
+                .distinct()
+                .count();
+    }
+
+    /** Removes duplicates, because a manager may be known by both hostname and address. */
+    private static List<ManagerReport> distinct(List<ManagerReport> reports) {
+        Set<NodeId> seen = new LinkedHashSet<>();
+        return reports.stream()
+                .filter(report -> report.status() == null
+                        || seen.add(report.status().manager().id()))
+                .toList();
+    }
+}

@@ -1,0 +1,111 @@
+package io.wgfabric.cli.support;
+
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.manager.client.FabricClient;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/**
+ * Options that select a cluster and a credential, and the API client that uses them. Any manager may serve a request.
+ */
+public final class ApiClientOptions {
+    private static final String DEFAULT_DATA_DIR = "/var/lib/fabric";
+
+    private static final String STALE_WARNING =
+            "fabric: warning: this response may be stale because a quorum of managers did not confirm it";
+
+    @Spec(Spec.Target.MIXEE)
+    private @Nullable CommandSpec spec;
+
+    private boolean warned;
+
+    @Option(
+            names = "--context",
+            paramLabel = "FILE",
+            description = "Operator credential file, e.g. the first manager's operator.json, or a name from"
+                    + " 'fabric context list' (env FABRIC_CONTEXT). Default: the current context.")
+    private @Nullable String context;
+
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            description =
+                    "Data directory of a manager on this host (env FABRIC_DATA). Default: " + DEFAULT_DATA_DIR + ".")
+    private @Nullable Path dataDir;
+
+    /** The client of the manager process that hosts this command; null if the command runs in its own process. */
+    private @Nullable ControlClient sharedClient;
+
+    /** Sends all requests through the given client, ignoring this process's environment. */
+    public void useClient(ControlClient client) {
+        sharedClient = client;
+    }
+
+    /** Returns a client for the selected cluster and credential. */
+    public FabricClient api() throws IOException {
+        return connect().withStaleListener(this::warnStale);
+    }
+
+    private FabricClient connect() throws IOException {
+        if (sharedClient != null) {
+            return FabricClient.using(sharedClient);
+        }
+        Path file = operatorFile();
+        return file == null
+                ? FabricClient.using(ManagerApiClientFactory.forDataDirectory(dataDir()))
+                : FabricClient.open(file);
+    }
+
+    /** Returns the operator credential file, or null to use the credential in the data directory. */
+    public @Nullable Path operatorFile() throws IOException {
+        return sharedClient == null ? operatorFile(context, dataDir) : null;
+    }
+
+    /** Resolves the operator credential file. Precedence: command line, environment, current context. */
+    public static @Nullable Path operatorFile(@Nullable String context, @Nullable Path dataDir) throws IOException {
+        ContextStore contexts = ContextStore.forCurrentUser();
+        if (context != null) {
+            return contexts.resolve(context);
+        }
+        if (dataDir != null) {
+            return null;
+        }
+        String fromEnvironment = System.getenv("FABRIC_CONTEXT");
+        if (fromEnvironment != null && !fromEnvironment.isEmpty()) {
+            return contexts.resolve(fromEnvironment);
+        }
+        return System.getenv("FABRIC_DATA") == null ? contexts.currentFile().orElse(null) : null;
+    }
+
+    /** Returns whether {@code --context} was specified. */
+    public boolean hasExplicitContext() {
+        return context != null;
+    }
+
+    public Path dataDir() {
+        return resolveDataDir(dataDir);
+    }
+
+    /** Returns the given data directory, or the default if it is null. */
+    public static Path resolveDataDir(@Nullable Path explicit) {
+        if (explicit != null) {
+            return explicit;
+        }
+        String fromEnvironment = System.getenv("FABRIC_DATA");
+        return Path.of(fromEnvironment == null ? DEFAULT_DATA_DIR : fromEnvironment);
+    }
+
+    /** Warns about a stale response on standard error, so that standard output stays parseable. */
+    private void warnStale() {
+        if (spec != null && !warned) {
+            warned = true;
+            spec.commandLine().getErr().println(STALE_WARNING);
+            spec.commandLine().getErr().flush();
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package io.wgfabric.cli;
+
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.NodeInfo;
+import io.wgfabric.core.wire.StatusResponse;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectReader;
+
+/** Creates API responses that have only the fields that a test needs. */
+public final class ApiResponseFixtures {
+    private static final ObjectReader READER =
+            Json.mapper().reader().without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+
+    private ApiResponseFixtures() {}
+
+    public static StatusResponse status(String json) {
+        return READER.forType(StatusResponse.class).readValue(json);
+    }
+
+    /** Returns a peer with a single-digit ID and additional JSON fields. */
+    public static NodeInfo node(int id, String name, String fields) {
+        return READER.forType(NodeInfo.class).readValue("""
+                {"id":"n-000000000000%s","name":"%s","role":"peer","statusSince":"2026-03-01T00:00:00Z",%s}
+                """.formatted(id, name, fields));
+    }
+}

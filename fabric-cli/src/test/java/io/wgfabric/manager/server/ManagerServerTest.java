@@ -1,0 +1,476 @@
+package io.wgfabric.manager.server;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Address;
+import io.wgfabric.cli.FabricCommand;
+import io.wgfabric.manager.rest.FaultInjectingLog;
+import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+@Timeout(90)
+class ManagerServerTest {
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path root;
+
+    @SuppressWarnings("NullAway.Init")
+    private TestCluster cluster;
+
+    @BeforeEach
+    void setUp() {
+        cluster = new TestCluster(root);
+    }
+
+    @AfterEach
+    void tearDown() {
+        cluster.close();
+    }
+
+    private static FabricView view(ManagerServer server) {
+        return server.fabric().view();
+    }
+
+    @Test
+    void threeManagersConvergeOnSameState() throws Exception {
+        ManagerServer first = cluster.init("m1");
+        String token = TestCluster.issueToken(first, Role.MGMT, 2);
+        ManagerServer second = cluster.join("m2", token);
+        ManagerServer third = cluster.join("m3", token);
+
+        await().until(() -> first.fabric().log().status().voters().size() == 3);
+        await().until(() -> view(third).revision().equals(view(first).revision()));
+        assertEquals(view(first).digest(), view(third).digest());
+        List<List<Address>> addresses =
+                view(second).nodes().stream().map(node -> node.addresses()).toList();
+        assertEquals(6, addresses.stream().flatMap(List::stream).distinct().count());
+        JsonNode status = ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m3"))
+                .call("GET", "/v1/status", null, JsonNode.class);
+        assertEquals("m3", status.path("manager").path("name").asString());
+        assertEquals("m1", status.path("leader").path("name").asString());
+    }
+
+    @Test
+    void clusterSurvivesLeaderRestart() throws Exception {
+        ManagerServer first = cluster.init("m1");
+        String token = TestCluster.issueToken(first, Role.MGMT, 2);
+        ManagerServer second = cluster.join("m2", token);
+        cluster.join("m3", token);
+        await().until(() -> second.fabric().log().status().voters().size() == 3);
+        first.close();
+
+        ControlClient client = ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m2"));
+        JsonNode created = client.call("POST", "/v1/tokens", Map.of("role", "peer"), JsonNode.class);
+        ManagerServer restarted = cluster.run("m1");
+
+        assertEquals(first.self().id(), restarted.self().id());
+        await().until(() -> view(restarted).tokens().stream()
+                .anyMatch(replicated ->
+                        replicated.id().text().equals(created.path("id").asString())));
+        await().until(() -> view(restarted).digest().equals(view(second).digest()));
+    }
+
+    @Test
+    void restartedManagerPublishesNewAddress() throws Exception {
+        ManagerServer server = cluster.init("m1");
+        server.close();
+        ServerSettings newSettings = TestCluster.settings("m1");
+
+        try (ManagerServer restarted =
+                ManagerServer.run(cluster.dataDirectory("m1"), newSettings, TestCluster.environment())) {
+            String api = "127.0.0.1:" + newSettings.port();
+            await().until(() -> restarted.self().services() != null
+                    && restarted.self().services().api().equals(api));
+            assertEquals(newSettings, ManagerServer.settings(cluster.dataDirectory("m1")));
+        }
+    }
+
+    @Test
+    void removedManagerStops() throws Exception {
+        ManagerServer first = cluster.init("m1");
+        ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+
+        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
+                .call("DELETE", "/v1/nodes/m2", null, Void.class);
+
+        assertTrue(second.awaitStop());
+        await().until(() -> first.fabric().log().status().voters().size() == 1);
+    }
+
+    @Test
+    @Tag("integration")
+    void partitionedManagerDetectsRemovalAndStops() throws Exception {
+        ManagerServer first = cluster.init("m1");
+        String token = TestCluster.issueToken(first, Role.MGMT, 2);
+        cluster.join("m2", token);
+        AtomicBoolean partitioned = new AtomicBoolean();
+        ReplicatedLogFactory partitionable = config -> ReplicatedLogFactory.jgroups(new ReplicatedLogFactory.LogConfig(
+                config.cluster(),
+                config.epoch(),
+                config.self(),
+                config.bind(),
+                config.advertised(),
+                config.directory(),
+                config.bootstrap(),
+                config.managers(),
+                config.tls(),
+                chain -> partitioned.get()
+                        ? Optional.empty()
+                        : config.identities().apply(chain),
+                config.memberFilter(),
+                config.sourceFilter()));
+        ManagerServer third = cluster.join("m3", token, TestCluster.environment(partitionable));
+        partitioned.set(true);
+        await().until(() -> third.fabric().log().status().connected().size() == 1);
+
+        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
+                .call("DELETE", "/v1/nodes/m3", null, Void.class);
+
+        assertTrue(third.awaitStop());
+        assertEquals(
+                3,
+                third.fabric().view().nodes().size(),
+                "the partitioned manager should not have replicated its own removal");
+    }
+
+    @Test
+    @Tag("integration")
+    void managerThatMissedDemotionStopsOnceLeaderExists() throws Exception {
+        List<FaultInjectingLog> logs = new ArrayList<>();
+        try (ManagerServer first = ManagerServer.init(
+                cluster.dataDirectory("m1"),
+                TestCluster.settings("m1"),
+                TestCluster.pools(),
+                stagedEnvironment(logs))) {
+            ManagerServer second =
+                    cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), stagedEnvironment(logs));
+            FutureTask<Boolean> stopResult = new FutureTask<>(second::awaitStop);
+            new Thread(stopResult).start();
+            logs.get(1).fallBehind();
+            ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
+                    .call("DELETE", "/v1/nodes/m2", null, Void.class);
+            await().until(() -> first.fabric().log().status().voters().size() == 1);
+
+            logs.get(0).loseLeader();
+            assertThrows(
+                    TimeoutException.class,
+                    () -> stopResult.get(15, TimeUnit.SECONDS),
+                    "the removed manager should keep running while its vote may be needed");
+            logs.get(0).restoreQuorum();
+
+            assertTrue(
+                    stopResult.get(30, TimeUnit.SECONDS),
+                    "the removed manager should stop before the one-minute demotion timeout");
+            assertEquals(
+                    1,
+                    second.fabric().view().nodes().size(),
+                    "the removed manager should have applied its own removal");
+        }
+    }
+
+    /** Returns an environment that wraps each log in a {@link FaultInjectingLog} and adds it to the given list. */
+    private static ServerEnvironment stagedEnvironment(List<FaultInjectingLog> logs) {
+        return TestCluster.environment(config -> {
+            FaultInjectingLog log = new FaultInjectingLog(ReplicatedLogFactory.jgroups(config));
+            logs.add(log);
+            return log;
+        });
+    }
+
+    @Test
+    void secretFilesAreOwnerOnly() throws Exception {
+        cluster.init("m1");
+
+        for (String secret : List.of("sealing.key", "operator.json", "node/tls.key", "node/wireguard.json", "lock")) {
+            assertEquals(
+                    "rw-------",
+                    PosixFilePermissions.toString(Files.getPosixFilePermissions(
+                            cluster.dataDirectory("m1").resolve(secret))),
+                    secret);
+        }
+        for (String directory : List.of("", "node", "raft")) {
+            assertEquals(
+                    "rwx------",
+                    PosixFilePermissions.toString(Files.getPosixFilePermissions(
+                            cluster.dataDirectory("m1").resolve(directory))),
+                    directory);
+        }
+    }
+
+    @Test
+    void rejectedJoinLeavesNoFiles() throws Exception {
+        ManagerServer first = cluster.init("m1");
+        String token = TestCluster.issueToken(first, Role.MGMT, 1);
+        String altered = token.substring(0, token.length() - 6) + "AAAAAA";
+
+        ControlException error = assertThrows(ControlException.class, () -> cluster.join("m2", altered));
+
+        assertEquals("token-malformed", error.slug());
+        assertFalse(Files.exists(cluster.dataDirectory("m2")));
+        assertEquals(1, view(first).nodes().size());
+    }
+
+    @Test
+    void rejectsPeerTokenForManagerJoin() throws Exception {
+        ManagerServer first = cluster.init("m1");
+        String token = TestCluster.issueToken(first, Role.PEER, 1);
+
+        ControlException error = assertThrows(ControlException.class, () -> cluster.join("m2", token));
+
+        assertEquals("token-wrong-role", error.slug());
+        assertFalse(Files.exists(cluster.dataDirectory("m2")));
+    }
+
+    @Test
+    void detectsPortConflictBeforeWritingFiles() throws Exception {
+        ServerSettings settings = TestCluster.settings("m1");
+        try (ServerSocket occupied = new ServerSocket(settings.port(), 1, InetAddress.getLoopbackAddress())) {
+            IOException error = assertThrows(
+                    IOException.class,
+                    () -> ManagerServer.init(
+                            cluster.dataDirectory("m1"), settings, TestCluster.pools(), TestCluster.environment()));
+
+            assertTrue(String.valueOf(error.getMessage()).contains("TCP port " + occupied.getLocalPort()));
+        }
+        assertFalse(Files.exists(cluster.dataDirectory("m1")));
+    }
+
+    @Test
+    void initRejectsExistingDataDirectory() throws Exception {
+        cluster.init("m1").close();
+
+        IOException error = assertThrows(IOException.class, () -> cluster.init("m1"));
+
+        assertTrue(String.valueOf(error.getMessage()).contains("fabric server run"));
+        assertTrue(Files.exists(cluster.dataDirectory("m1").resolve("settings.json")));
+    }
+
+    /** Creates the data directory that an init leaves behind if it is killed before finishing. */
+    private void simulateInterruptedInit(String name) throws Exception {
+        cluster.init(name).close();
+        for (String fileName : List.of("settings.json", "operator.json", "managers.json")) {
+            Files.deleteIfExists(cluster.dataDirectory(name).resolve(fileName));
+        }
+    }
+
+    @Test
+    void interruptedInitCanBeRetried() throws Exception {
+        simulateInterruptedInit("m1");
+        String oldIdentity = Files.readString(cluster.dataDirectory("m1").resolve("node/node.json"));
+
+        ManagerServer restarted = cluster.init("m1");
+
+        assertEquals(1, view(restarted).nodes().size());
+        assertNotEquals(
+                oldIdentity, Files.readString(cluster.dataDirectory("m1").resolve("node/node.json")));
+    }
+
+    @Test
+    void initDoesNotOverwriteManagerWithMissingSettings() throws Exception {
+        cluster.init("m1").close();
+        Path dataDirectory = cluster.dataDirectory("m1");
+        Files.delete(dataDirectory.resolve("settings.json"));
+        Files.writeString(dataDirectory.resolve("managers.json"), "{}");
+
+        IOException error = assertThrows(IOException.class, () -> cluster.init("m1"));
+
+        assertTrue(String.valueOf(error.getMessage()).contains("settings.json is missing"));
+        assertTrue(Files.exists(dataDirectory.resolve("raft")));
+        assertTrue(Files.exists(dataDirectory.resolve("node/node.json")));
+    }
+
+    @Test
+    void preservesPendingJoin() throws Exception {
+        Path node = Files.createDirectories(cluster.dataDirectory("m1").resolve("node"));
+        Files.writeString(node.resolve("joining.json"), "{}");
+
+        try (DataDirectory directory = DataDirectory.create(cluster.dataDirectory("m1"))) {
+            assertFalse(directory.identityStore().hasJoined());
+        }
+        assertTrue(Files.exists(node.resolve("joining.json")));
+    }
+
+    @Test
+    void stopsAndReportsCauseWhenReplicaHalts() throws Exception {
+        List<FaultInjectingLog> logs = new ArrayList<>();
+        try (ManagerServer server = ManagerServer.init(
+                cluster.dataDirectory("m1"),
+                TestCluster.settings("m1"),
+                TestCluster.pools(),
+                stagedEnvironment(logs))) {
+            logs.get(0).halt(new IOException("no space left"));
+
+            assertFalse(server.awaitStop());
+            assertEquals(
+                    "no space left", Objects.requireNonNull(server.haltCause()).getMessage());
+        }
+        assertTrue(Files.exists(cluster.dataDirectory("m1").resolve("settings.json")));
+    }
+
+    @Test
+    void rejectsWritesAndMarksReadsStaleWithoutQuorum() throws Exception {
+        List<FaultInjectingLog> logs = new ArrayList<>();
+        try (ManagerServer server = ManagerServer.init(
+                cluster.dataDirectory("m1"),
+                TestCluster.settings("m1"),
+                TestCluster.pools(),
+                stagedEnvironment(logs))) {
+            logs.get(0).loseQuorum("a majority of the managers is unreachable");
+            for (String[] readCommand :
+                    new String[][] {{"node", "list"}, {"node", "show", "m1"}, {"token", "list"}, {"audit"}}) {
+                StringWriter warning = new StringWriter();
+                assertEquals(0, runCli(warning, readCommand));
+                assertTrue(
+                        warning.toString().startsWith("fabric: warning: this response may be stale"),
+                        warning.toString());
+                assertEquals(1, warning.toString().lines().count());
+            }
+            StringWriter err = new StringWriter();
+            long startNanos = System.nanoTime();
+
+            assertEquals(1, runCli(err, "token", "create", "--role", "peer"));
+            assertEquals(
+                    "fabric: a majority of the managers is unreachable; if"
+                            + " the unreachable managers are permanently lost, run: fabric server recover",
+                    err.toString().strip());
+            assertTrue(
+                    System.nanoTime() - startNanos < Duration.ofSeconds(5).toNanos(),
+                    "the write should fail within 5 s instead of being retried");
+            assertEquals("m1", server.settings().name());
+        }
+    }
+
+    @Test
+    void joinWaitsForLeader() throws Exception {
+        List<FaultInjectingLog> logs = new ArrayList<>();
+        try (ManagerServer server = ManagerServer.init(
+                cluster.dataDirectory("m1"),
+                TestCluster.settings("m1"),
+                TestCluster.pools(),
+                stagedEnvironment(logs))) {
+            String token = TestCluster.issueToken(server, Role.PEER, 1);
+            FaultInjectingLog log = logs.get(0);
+            log.loseQuorum("a majority of the managers is unreachable");
+            CompletableFuture<TestPeer> joining =
+                    CompletableFuture.supplyAsync(() -> joinPeer(cluster.dataDirectory("p1"), token));
+            await().until(() -> log.rejectionCount() > 2);
+            log.restoreQuorum();
+
+            assertEquals(
+                    "p1",
+                    joining.get(60, TimeUnit.SECONDS).store().identity().name().text());
+            assertEquals(2, view(server).nodes().size());
+        }
+    }
+
+    private static TestPeer joinPeer(Path directory, String token) {
+        try {
+            return TestPeer.join(directory, token);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private int runCli(StringWriter err, String... arguments) {
+        List<String> allArguments = new ArrayList<>(List.of(arguments));
+        allArguments.addAll(List.of("--data", cluster.dataDirectory("m1").toString()));
+        return FabricCommand.commandLine()
+                .setOut(new PrintWriter(new StringWriter(), true))
+                .setErr(new PrintWriter(err, true))
+                .execute(allArguments.toArray(String[]::new));
+    }
+
+    @Test
+    void rejectsDataDirectoryInUse() throws Exception {
+        cluster.init("m1");
+
+        IOException error = assertThrows(
+                IOException.class,
+                () -> ManagerServer.run(
+                        cluster.dataDirectory("m1"), TestCluster.settings("m1"), TestCluster.environment()));
+
+        assertTrue(String.valueOf(error.getMessage()).contains("in use"));
+    }
+
+    @Test
+    void failsIfDataDirectoryCannotBeCreated() throws Exception {
+        Path file = Files.writeString(root.resolve("file"), "not a directory");
+
+        assertThrows(
+                IOException.class,
+                () -> ManagerServer.init(
+                        file.resolve("data"),
+                        TestCluster.settings("m1"),
+                        TestCluster.pools(),
+                        TestCluster.environment()));
+    }
+
+    @Test
+    void failedInitRemovesOnlyItsOwnFiles() throws Exception {
+        Path dataDirectory = cluster.dataDirectory("m1");
+        Files.createDirectory(dataDirectory);
+        Files.writeString(dataDirectory.resolve("mine.txt"), "unrelated file");
+
+        assertThrows(
+                IllegalStateException.class,
+                () -> ManagerServer.init(
+                        dataDirectory,
+                        TestCluster.settings("m1"),
+                        TestCluster.pools(),
+                        TestCluster.environment(config -> {
+                            throw new IllegalStateException("simulated log failure");
+                        })));
+
+        try (Stream<Path> remaining = Files.list(dataDirectory)) {
+            assertEquals(List.of(dataDirectory.resolve("mine.txt")), remaining.toList());
+        }
+    }
+
+    @Test
+    void rejectsNameChangeOnRestart() throws Exception {
+        cluster.init("m1").close();
+
+        assertThrows(
+                IOException.class,
+                () -> ManagerServer.run(
+                        cluster.dataDirectory("m1"), TestCluster.settings("m9"), TestCluster.environment()));
+        assertEquals("m1", ManagerServer.settings(cluster.dataDirectory("m1")).name());
+    }
+}

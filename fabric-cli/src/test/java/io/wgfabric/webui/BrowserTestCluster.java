@@ -1,0 +1,150 @@
+package io.wgfabric.webui;
+
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Endpoint;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.TunnelReport;
+import io.wgfabric.api.policy.AccessPolicy;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.crypto.OperatorCredential;
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.javalin.http.RestServer;
+import io.wgfabric.manager.server.AgentLauncher;
+import io.wgfabric.manager.server.ManagerServer;
+import io.wgfabric.manager.server.ReplicatedLogFactory;
+import io.wgfabric.manager.server.ServerEnvironment;
+import io.wgfabric.manager.server.TestCluster;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * An in-process cluster for browser tests, with real managers (Raft log, REST and TLS) and simulated nodes. No node has
+ * a WireGuard interface; the test decides what each one reports about its pairs.
+ */
+final class BrowserTestCluster implements AutoCloseable {
+    private static final List<Prefix> POOLS =
+            List.of(Prefix.parse("100.64.0.0/10"), Prefix.parse("fd56:98c9:868b::/64"));
+
+    private final Path root;
+    final List<ManagerServer> managers = new ArrayList<>();
+    final SimulatedNodes nodes;
+
+    BrowserTestCluster(Path root, int count) throws IOException {
+        this(root, count, (name, self, other, id) -> TunnelReport.direct(id, 7L));
+    }
+
+    BrowserTestCluster(Path root, int count, SimulatedNodes.PairReporter pairReporter) throws IOException {
+        this.root = root;
+        nodes = new SimulatedNodes(root, pairReporter);
+        ServerEnvironment environment = new ServerEnvironment(
+                RestServer.FRONTEND, ReplicatedLogFactory::jgroups, new FakeMesh(), InstantSource.system(), line -> {});
+        managers.add(ManagerServer.init(root.resolve("m1"), settings("m1"), POOLS, environment));
+        for (int number = 2; number <= count; number++) {
+            String name = "m" + number;
+            String token = TestCluster.issueToken(managers.get(0), Role.MGMT, 1);
+            managers.add(ManagerServer.join(root.resolve(name), settings(name), token, environment));
+        }
+    }
+
+    /** Returns the settings of a manager with its tunnel enabled. */
+    private static ServerSettings settings(String name) {
+        ServerSettings base = TestCluster.settings(name);
+        return new ServerSettings(
+                name,
+                base.advertise(),
+                base.advertisedPort(),
+                base.bind(),
+                base.port(),
+                base.replicationPort(),
+                base.wireguardPort(),
+                base.sparePort(),
+                0,
+                base.interfaceName(),
+                true);
+    }
+
+    /** A fake agent launcher that creates no interfaces; {@link SimulatedNodes} sends the manager's heartbeats. */
+    private final class FakeMesh implements AgentLauncher {
+        @Override
+        public void check(ServerSettings settings) {
+            // No host prerequisites.
+        }
+
+        @Override
+        public RunningAgent start(IdentityStore node, ServerSettings settings) throws IOException {
+            nodes.startHeartbeats(settings.name(), new NodeStore(node));
+            return new RunningAgent() {
+                @Override
+                public Optional<Endpoint> observedEndpoint(NodeId other) {
+                    return Optional.empty();
+                }
+
+                @Override
+                public void close() {
+                    nodes.stopHeartbeats(settings.name());
+                }
+            };
+        }
+    }
+
+    int port() {
+        return managers.get(0).settings().port();
+    }
+
+    /** Returns the admin credential file that the first manager created. */
+    Path adminFile() {
+        return root.resolve("m1").resolve("operator.json");
+    }
+
+    /** Creates an operator and returns its credential file. */
+    Path createOperator(Operator.AccessLevel access) throws IOException {
+        OperatorCredential credential = OperatorCredential.generate();
+        submit(new Command.CreateOperator(
+                new Operator(credential.id(), access.text() + "-1", access, credential.hash())));
+        return Files.writeString(
+                root.resolve(access.text() + ".json"),
+                Json.mapper().writeValueAsString(Map.of("credential", credential.reveal())));
+    }
+
+    void submit(Command command) {
+        managers.get(0)
+                .fabric()
+                .submit(Actor.system("test"), new RequestId(UUID.randomUUID().toString()), command)
+                .toCompletableFuture()
+                .join()
+                .orThrow();
+    }
+
+    /**
+     * Replaces the cluster's access policy.
+     *
+     * @param json the policy, with single quotes in place of double quotes
+     */
+    void setPolicy(String json) {
+        submit(new Command.SetPolicy(Json.mapper().readValue(json.replace('\'', '"'), AccessPolicy.class)));
+    }
+
+    String createToken(int uses) {
+        return TestCluster.issueToken(managers.get(0), Role.PEER, uses);
+    }
+
+    @Override
+    public void close() {
+        nodes.close();
+        managers.forEach(ManagerServer::close);
+    }
+}

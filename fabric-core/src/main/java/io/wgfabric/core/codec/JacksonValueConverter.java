@@ -1,0 +1,42 @@
+package io.wgfabric.core.codec;
+
+import io.wgfabric.api.Fabric;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+
+/**
+ * Converts fabric types to and from plain maps, lists, strings and numbers. This lets an application's Jackson mapper
+ * use the REST API's JSON format regardless of its own settings.
+ */
+final class JacksonValueConverter {
+    static final String MODULE_NAME = "wgfabric";
+
+    private JacksonValueConverter() {}
+
+    static boolean isFabricType(Class<?> type) {
+        String name = type.getPackageName();
+        boolean inFabricPackage = name.startsWith(Fabric.class.getPackageName()) || name.startsWith("io.wgfabric.core");
+        return inFabricPackage && !type.isArray() && !Throwable.class.isAssignableFrom(type);
+    }
+
+    static Object toUntyped(Object value) {
+        return Json.mapper().convertValue(value, Object.class);
+    }
+
+    /**
+     * Converts plain maps, lists, strings and numbers to a value of the given type.
+     *
+     * @param exceptionFactory creates the calling mapper's exception for a value that does not match the type
+     */
+    static <E extends Exception> Object fromUntyped(
+            @Nullable Object untyped, Class<?> type, Function<String, E> exceptionFactory) throws E {
+        try {
+            return Objects.requireNonNull(Json.mapper().convertValue(untyped, type));
+        } catch (JacksonException | IllegalArgumentException e) {
+            throw exceptionFactory.apply(String.valueOf(
+                    e instanceof JacksonException jackson ? jackson.getOriginalMessage() : e.getMessage()));
+        }
+    }
+}

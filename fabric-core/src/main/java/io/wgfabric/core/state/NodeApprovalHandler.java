@@ -1,0 +1,28 @@
+package io.wgfabric.core.state;
+
+import io.wgfabric.api.Command.ApproveNode;
+import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.node.Node;
+
+/** Handles the approval of pending nodes. */
+final class NodeApprovalHandler {
+    private NodeApprovalHandler() {}
+
+    static CommandHandlerResult approve(StateTransaction tx, ApproveNode command) {
+        Node node = tx.nodes().get(command.node());
+        if (node == null) {
+            return NodeHandler.nodeNotFound(command.node());
+        }
+        if (!node.isPending()) {
+            return CommandHandlerResult.rejected(
+                    node.id(),
+                    Reason.NODE_WRONG_STATE,
+                    node.isQuarantined()
+                            ? "node %s is quarantined, not pending approval; use 'fabric node release'"
+                            : "node %s is not pending approval",
+                    node.name());
+        }
+        tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, "approved", null, tx.actor));
+        return CommandHandlerResult.accepted(node.id(), "name %s", node.name());
+    }
+}

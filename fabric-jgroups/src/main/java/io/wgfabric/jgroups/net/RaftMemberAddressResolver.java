@@ -1,0 +1,181 @@
+package io.wgfabric.jgroups.net;
+
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the addresses at which other Raft members may listen. They come from the application, whose host names are
+ * resolved periodically, and from gossip by connected members. One thread resolves names; another reads the result and
+ * dials.
+ */
+final class RaftMemberAddressResolver {
+    private static final System.Logger LOG = System.getLogger(RaftMemberAddressResolver.class.getName());
+    /** The maximum number of addresses to dial. */
+    private static final int MAX_TARGETS = 256;
+
+    private static final long INITIAL_BACKOFF_MILLIS = 200;
+    private static final long MAX_BACKOFF_MILLIS = 1000;
+    /** The number of consecutive dial failures after which an address learned only from gossip is forgotten. */
+    private static final int MAX_GOSSIP_FAILURES = 600;
+
+    /** An address and its dial state. Confined to the event loop. */
+    static final class DialTarget {
+        final InetSocketAddress address;
+        /** The member last seen at this address. */
+        @Nullable String member;
+
+        boolean dialing;
+        /** Whether a member responded at this address or the host refused the connection. */
+        boolean responded;
+
+        long nextDialAt;
+        private long backoffMillis = INITIAL_BACKOFF_MILLIS;
+        private int failures;
+
+        DialTarget(InetSocketAddress address) {
+            this.address = address;
+        }
+
+        /** Records a failed attempt and schedules a retry with exponential backoff. */
+        void onDialFailed(long now) {
+            onClosed(now);
+            failures++;
+            backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
+        }
+
+        void onClosed(long now) {
+            dialing = false;
+            nextDialAt = now + backoffMillis;
+        }
+
+        void onConnected(String memberId) {
+            member = memberId;
+            dialing = false;
+            responded = true;
+            backoffMillis = INITIAL_BACKOFF_MILLIS;
+            failures = 0;
+        }
+    }
+
+    private final Supplier<List<InetSocketAddress>> members;
+    /** The last resolved addresses of each name, retained while resolution fails. */
+    private final Map<InetSocketAddress, List<InetSocketAddress>> resolved = new ConcurrentHashMap<>();
+
+    /** Names that failed to resolve and have already been logged as a warning. */
+    private final Set<InetSocketAddress> unresolvable = new HashSet<>();
+
+    private volatile List<InetSocketAddress> configured = List.of();
+    private volatile boolean allResolved;
+    private final Map<String, InetSocketAddress> gossiped = new LinkedHashMap<>();
+    private List<InetSocketAddress> addresses = List.of();
+    private List<DialTarget> targets = List.of();
+
+    RaftMemberAddressResolver(Supplier<List<InetSocketAddress>> members) {
+        this.members = members;
+    }
+
+    /**
+     * Fetches the member addresses from the application and resolves their host names. May block for a long time; each
+     * result is published immediately.
+     */
+    void refresh() {
+        try {
+            List<InetSocketAddress> current = List.copyOf(members.get());
+            resolved.keySet().retainAll(current);
+            unresolvable.retainAll(current);
+            for (InetSocketAddress address : current) {
+                if (!address.isUnresolved()) {
+                    resolved.put(address, List.of(address));
+                }
+            }
+            publish(current);
+            for (InetSocketAddress address : current) {
+                if (address.isUnresolved()) {
+                    resolve(address);
+                    publish(current);
+                }
+            }
+            allResolved = resolved.keySet().containsAll(current);
+        } catch (RuntimeException e) {
+            LOG.log(System.Logger.Level.WARNING, "Failed to get the list of member addresses", e);
+        }
+    }
+
+    private void resolve(InetSocketAddress name) {
+        try {
+            resolved.put(
+                    name,
+                    Arrays.stream(InetAddress.getAllByName(name.getHostString()))
+                            .map(host -> new InetSocketAddress(host, name.getPort()))
+                            .toList());
+            unresolvable.remove(name);
+        } catch (UnknownHostException e) {
+            System.Logger.Level level =
+                    unresolvable.add(name) ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG;
+            LOG.log(level, "Cannot resolve manager address {0}; retrying", name.getHostString());
+        }
+    }
+
+    private void publish(List<InetSocketAddress> current) {
+        configured = current.stream()
+                .flatMap(address -> resolved.getOrDefault(address, List.of()).stream())
+                .distinct()
+                .toList();
+    }
+
+    /**
+     * Returns whether all names are resolved and all targets match the predicate. The order of the checks matters: the
+     * target list is empty before the first refresh, so a bootstrapping member would wrongly conclude that it has
+     * contacted every member.
+     */
+    boolean allMatch(Predicate<DialTarget> predicate) {
+        return allResolved && targets().stream().allMatch(predicate);
+    }
+
+    /** Records a member's address as reported by another connected member. */
+    void addGossiped(String member, InetSocketAddress address) {
+        if (gossiped.size() < MAX_TARGETS || gossiped.containsKey(member)) {
+            gossiped.put(member, address);
+        }
+        for (DialTarget target : targets) {
+            if (target.address.equals(address) && !member.equals(target.member)) {
+                target.member = null; // the address now belongs to another member
+            }
+        }
+    }
+
+    /** Returns all currently known dial targets. */
+    List<DialTarget> targets() {
+        List<InetSocketAddress> current = new ArrayList<>(configured);
+        current.addAll(gossiped.values());
+        if (!current.equals(addresses)) {
+            Map<InetSocketAddress, DialTarget> previous = new HashMap<>();
+            targets.forEach(target -> previous.put(target.address, target));
+            targets = current.stream()
+                    .distinct()
+                    .limit(MAX_TARGETS)
+                    .map(address -> previous.getOrDefault(address, new DialTarget(address)))
+                    .toList();
+            addresses = current;
+        }
+        for (DialTarget target : targets) {
+            if (target.failures > MAX_GOSSIP_FAILURES && !configured.contains(target.address)) {
+                gossiped.values().remove(target.address);
+            }
+        }
+        return targets;
+    }
+}

@@ -1,0 +1,62 @@
+package io.wgfabric.jgroups.stack;
+
+import io.wgfabric.core.log.RaftMemberStatus;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** Implements the operations of the jgroups-raft {@code RAFT} API by delegating to a {@link RaftNode}. */
+final class JGroupsRaftApiAdapter implements FabricRaftProtocol.Backend {
+    private static final byte[] EMPTY_RESULT = {};
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+
+    private final RaftNode node;
+    private final RaftEngine engine;
+
+    JGroupsRaftApiAdapter(RaftNode node, RaftEngine engine) {
+        this.node = node;
+        this.engine = engine;
+    }
+
+    @Override
+    public RaftMemberStatus status() {
+        return node.status();
+    }
+
+    @Override
+    public long lastAppended() {
+        RaftLoop.PublishedState state = engine.publishedState();
+        return state == null ? 0 : state.lastIndex();
+    }
+
+    @Override
+    public long logSize() {
+        RaftLoop.PublishedState state = engine.publishedState();
+        return state == null ? 0 : state.lastIndex() - state.baseIndex();
+    }
+
+    @Override
+    public CompletableFuture<byte[]> append(byte[] command) {
+        return node.append(command, CALL_TIMEOUT).thenApply(JGroupsRaftApiAdapter::unwrapNull);
+    }
+
+    /** Converts the sentinel array back to the null that the state machine returned. */
+    @SuppressWarnings({"ReferenceEquality", "NullAway"})
+    private static byte[] unwrapNull(byte[] result) {
+        return result == JGroupsStateMachineAdapter.NULL_RESULT ? null : result;
+    }
+
+    @Override
+    public CompletableFuture<byte[]> addVoter(String id) {
+        return node.addVoter(id, CALL_TIMEOUT).thenApply(unused -> EMPTY_RESULT);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> removeVoter(String id) {
+        return node.removeVoter(id, CALL_TIMEOUT).thenApply(unused -> EMPTY_RESULT);
+    }
+
+    @Override
+    public CompletableFuture<Void> snapshot() {
+        return node.snapshot();
+    }
+}

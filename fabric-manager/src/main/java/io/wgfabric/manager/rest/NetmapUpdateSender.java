@@ -1,0 +1,427 @@
+package io.wgfabric.manager.rest;
+
+import io.wgfabric.api.Fabric;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.Revision;
+import io.wgfabric.api.common.StateVersion;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.netmap.PublishedNetmap;
+import io.wgfabric.core.netmap.SpokeNetmapFactory;
+import io.wgfabric.manager.rest.routing.AccessRequirement;
+import io.wgfabric.manager.rest.watch.FairConnectionLimiter;
+import io.wgfabric.manager.rest.watch.NetmapStream;
+import io.wgfabric.manager.rest.watch.NetmapStreamProber;
+import io.wgfabric.manager.rest.watch.NetmapUpdate;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends netmap updates to all nodes that have an open update stream to this manager. One thread detects a change, has
+ * it signed and encoded once, and puts the same update in every stream's slot; other threads encrypt and send it. A
+ * slow client therefore never blocks the state machine or other clients.
+ */
+public final class NetmapUpdateSender implements AutoCloseable {
+    /** Idle time after which a stream is pinged, so that both ends know it is alive. */
+    static final Duration PING_INTERVAL = Duration.ofSeconds(2);
+
+    /** Time after which a client that stops reading is dropped. It gets the latest state when it reconnects. */
+    static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
+
+    /** Time without a leader after which all clients are dropped, so that they switch to an up-to-date manager. */
+    static final Duration LEADERLESS_TIMEOUT = Duration.ofSeconds(5);
+
+    /**
+     * The minimum time for which further changes are batched after a netmap update is sent. It is longer with many
+     * clients, or none.
+     */
+    public static final Duration MIN_BATCH_DELAY = Duration.ofMillis(20);
+
+    /** Maximum time for which changes are batched while clients are connected. */
+    private static final Duration MAX_BATCH_DELAY = Duration.ofMillis(500);
+
+    /**
+     * Time for which changes are batched while no client is connected. They are still signed, because many clients may
+     * connect at once and deltas are smaller than a full netmap.
+     */
+    public static final Duration IDLE_BATCH_DELAY = Duration.ofSeconds(5);
+
+    /**
+     * Maximum updates per second across all streams during continuous change. Without it, a burst of joins would
+     * overload this manager and the joining nodes by sending every join to every node individually.
+     */
+    private static final int MAX_UPDATES_PER_SECOND = 2_000;
+
+    /** Maximum streams per node: the current one plus earlier ones not yet known to be dead. */
+    static final int MAX_STREAMS_PER_NODE = 4;
+
+    private static final Logger LOGGER = System.getLogger(NetmapUpdateSender.class.getName());
+
+    /**
+     * The last message of a netmap stream, which tells the node why the stream ends.
+     *
+     * @param gone why the node receives no more updates
+     * @param epoch the epoch of the state that excludes the node
+     * @param revision the revision of that state; a node that knows a newer one ignores the message
+     */
+    private record GoneMessage(String gone, long epoch, Revision revision) {}
+
+    private final RestApiContext context;
+    private final Set<NetmapStream> streams = ConcurrentHashMap.newKeySet();
+
+    /**
+     * The netmap streams of nodes that await an operator's approval. Changes to their status do not appear in any
+     * netmap.
+     */
+    private final Set<NetmapStream> pendingStreams = ConcurrentHashMap.newKeySet();
+
+    private final FairConnectionLimiter<NetmapStream> limiter;
+    private final ScheduledExecutorService publisher;
+    private final ExecutorService writers;
+    private final AtomicBoolean publishing = new AtomicBoolean();
+    private final Fabric.Subscription subscription;
+    private final long stallNanos;
+
+    /** The latest netmap. This field and the next two are confined to the publisher thread. */
+    private @Nullable NetmapUpdate latest;
+
+    /** The netmap most recently sent to all streams. */
+    private @Nullable NetmapUpdate lastBroadcast;
+
+    private long publishedNanos = System.nanoTime() - MIN_BATCH_DELAY.toNanos();
+
+    /**
+     * Whether changes are being batched for longer because no client is connected; see {@link #IDLE_BATCH_DELAY}.
+     * Confined to the publisher thread.
+     */
+    private boolean idleBatching;
+
+    /**
+     * The {@code System.nanoTime()} at which this manager last knew a Raft leader. Confined to the publisher thread.
+     */
+    private long leaderSeenNanos = System.nanoTime();
+
+    private volatile @Nullable String unavailableReason;
+
+    /**
+     * Creates a broadcaster.
+     *
+     * @param limit the maximum number of concurrent streams
+     */
+    NetmapUpdateSender(RestApiContext context, Duration stallTimeout, int limit) {
+        this.context = context;
+        limiter = new FairConnectionLimiter<>(limit, MAX_STREAMS_PER_NODE, false);
+        stallNanos = stallTimeout.toNanos();
+        // Initialize before any change occurs; otherwise clients that already have this netmap would need a full one.
+        latest = context.netmaps()
+                .at(context.fabric().view())
+                .map(NetmapUpdate::new)
+                .orElse(null);
+        publisher = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "fabric-publish"));
+        int threads = Math.max(2, Math.min(4, Runtime.getRuntime().availableProcessors()));
+        writers = Executors.newFixedThreadPool(threads, task -> daemon(task, "fabric-watch"));
+        subscription = context.fabric().watch(view -> onStateChange());
+        var unused = publisher.scheduleWithFixedDelay(this::tick, 500, 500, TimeUnit.MILLISECONDS);
+    }
+
+    private static Thread daemon(Runnable task, String name) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    int size() {
+        return limiter.size();
+    }
+
+    /** Returns why this manager cannot serve netmap streams, or null if it can. */
+    @Nullable String unavailableReason() {
+        return unavailableReason;
+    }
+
+    /**
+     * Returns the version number (generation) of the CA that issued a verified certificate. Skips the lookup if the CA
+     * was never rotated.
+     */
+    int caGenerationOf(X509Certificate certificate) {
+        return context.fabric()
+                                .view()
+                                .signingKeyGenerations(SigningKeyType.AUTHORITY)
+                                .newest()
+                        == 1
+                ? 1
+                : context.keyring().trustBundle().generationOf(certificate);
+    }
+
+    ExecutorService writers() {
+        return writers;
+    }
+
+    /** Returns whether a new stream from this node would be accepted. */
+    boolean hasRoom(NodeId node) {
+        return limiter.hasRoom(node.text());
+    }
+
+    /**
+     * Records a heartbeat from a node.
+     *
+     * @param idle whether to {@linkplain NetmapStreamProber probe} the node's streams from now on
+     * @return whether one of the streams shows that the node is alive
+     */
+    boolean onHeartbeat(NodeId node, boolean idle) {
+        boolean alive = false;
+        for (NetmapStream stream : limiter.ownedBy(node.text())) {
+            alive |= stream.prober().onHeartbeat(idle, System.nanoTime());
+        }
+        return alive;
+    }
+
+    /** Starts serving a stream, beginning with the current netmap. */
+    void add(NetmapStream stream) {
+        NetmapStream evicted = limiter.add(stream.node().text(), stream);
+        streams.add(stream);
+        if (evicted != null) {
+            evicted.drop("too many watch streams are open; this one was evicted to make room for a new one");
+        }
+        // If the client disconnected before the stream was added, its removal has already run and must be repeated.
+        if (stream.isEnded()) {
+            remove(stream);
+            return;
+        }
+        if (publisher.isShutdown()) {
+            stream.drop("manager is shutting down");
+        }
+        onPublisher(() -> sendInitial(stream));
+    }
+
+    /** Removes a netmap stream, so that it no longer counts toward the stream limits. */
+    void remove(NetmapStream stream) {
+        streams.remove(stream);
+        pendingStreams.remove(stream);
+        limiter.remove(stream.node().text(), stream);
+    }
+
+    /**
+     * Sends the current netmap to a new stream only. Broadcasting here would multiply the traffic when many clients
+     * connect at once.
+     */
+    private void sendInitial(NetmapStream stream) {
+        FabricView view = context.fabric().view();
+        NetmapUpdate current = latestAt(view, stream.position().version());
+        if (current != null) {
+            send(view, stream, current);
+        }
+        stream.start(ping(view));
+        if (idleBatching) {
+            schedulePublish();
+        }
+    }
+
+    /**
+     * Returns the current netmap, or null if there is none yet. The same instance is returned until the netmap changes.
+     */
+    private @Nullable NetmapUpdate latestAt(FabricView view, StateVersion seen) {
+        PublishedNetmap published = context.netmaps().at(view, seen).orElse(null);
+        NetmapUpdate cached = latest;
+        if (published != null && (cached == null || cached.published() != published)) {
+            latest = new NetmapUpdate(published);
+        }
+        return latest;
+    }
+
+    /** Returns the netmap update for a node: the shared one, or its own if it is a spoke (non-hub node). */
+    private NetmapUpdate updateFor(FabricView view, NetmapStream stream, NetmapUpdate shared) {
+        if (!SpokeNetmapFactory.isSpoke(view, stream.node())) {
+            return shared;
+        }
+        PublishedNetmap published = context.netmaps()
+                .at(view, stream.node(), stream.position().version())
+                .orElseThrow();
+        NetmapUpdate last = stream.lastUpdate();
+        return last != null && last.published() == published ? last : new NetmapUpdate(published);
+    }
+
+    private void onStateChange() {
+        if (publishing.compareAndSet(false, true)) {
+            onPublisher(this::schedulePublish);
+        }
+    }
+
+    private void schedulePublish() {
+        int streamCount = limiter.size();
+        idleBatching = streamCount == 0;
+        long delayNanos = batchDelay(streamCount).toNanos() - (System.nanoTime() - publishedNanos);
+        if (delayNanos <= 0) {
+            publish();
+            return;
+        }
+        var unused = publisher.schedule(() -> onPublisher(this::publish), delayNanos, TimeUnit.NANOSECONDS);
+    }
+
+    /** Returns how long changes are batched for the given number of streams. */
+    public static Duration batchDelay(int streamCount) {
+        if (streamCount == 0) {
+            return IDLE_BATCH_DELAY;
+        }
+        Duration scaled = Duration.ofSeconds(streamCount).dividedBy(MAX_UPDATES_PER_SECOND);
+        Duration capped = scaled.compareTo(MAX_BATCH_DELAY) < 0 ? scaled : MAX_BATCH_DELAY;
+        return capped.compareTo(MIN_BATCH_DELAY) < 0 ? MIN_BATCH_DELAY : capped;
+    }
+
+    private void onPublisher(Runnable task) {
+        try {
+            publisher.execute(() -> {
+                try {
+                    task.run();
+                } catch (RuntimeException e) {
+                    LOGGER.log(Level.WARNING, "Failed to publish a netmap update", e);
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            LOGGER.log(Level.DEBUG, "Not publishing a netmap update: shutting down");
+        }
+    }
+
+    private void publish() {
+        publishing.set(false);
+        idleBatching = false;
+        publishedNanos = System.nanoTime();
+        FabricView view = context.fabric().view();
+        NetmapUpdate current = latestAt(view, latestClientVersion(view));
+        if (current == null) {
+            return;
+        }
+        // The same instance means that nothing visible to nodes has changed, including membership.
+        boolean changed = current != lastBroadcast;
+        lastBroadcast = current;
+        for (NetmapStream stream : changed ? streams : pendingStreams) {
+            send(view, stream, current);
+        }
+    }
+
+    /**
+     * Returns the latest state version of the shared netmap that any connected node has received. The node may have
+     * received it from another manager. Spokes, which have their own netmaps, do not count. Versions ahead of this
+     * manager are ignored.
+     */
+    private StateVersion latestClientVersion(FabricView view) {
+        StateVersion stateVersion = view.stateVersion();
+        StateVersion latestSeen = StateVersion.NONE;
+        for (NetmapStream stream : streams) {
+            StateVersion seen = stream.position().version();
+            if (SpokeNetmapFactory.isSpoke(view, stream.node())) {
+                continue;
+            }
+            if (latestSeen.isBefore(seen) && !stateVersion.isBefore(seen)) {
+                latestSeen = seen;
+            }
+        }
+        return latestSeen;
+    }
+
+    private void send(FabricView view, NetmapStream stream, NetmapUpdate update) {
+        Optional<Node> node = view.node(stream.node());
+        if (node.isPresent() && node.get().isPending()) {
+            if (pendingStreams.add(stream)) {
+                stream.retract();
+                stream.offer(encode(Map.of("pending", AccessRequirement.pendingMessage(node.get()))));
+            }
+            // If the stream ended in the meantime, its removal has already run and must be repeated.
+            if (stream.isEnded()) {
+                pendingStreams.remove(stream);
+            }
+            return;
+        }
+        pendingStreams.remove(stream);
+        if (node.isPresent() && node.get().isActive()) {
+            stream.publish(updateFor(view, stream, update));
+        } else {
+            String reason = node.map(n -> "quarantined: " + n.status().cause())
+                    .orElseGet(() -> "removed: "
+                            + view.removedNode(stream.node())
+                                    .map(RemovedNode::cause)
+                                    .orElse("no longer a cluster member"));
+            stream.finish(encode(new GoneMessage(reason, view.stateVersion().epoch(), view.revision())));
+        }
+    }
+
+    /** Pings idle clients and drops stalled ones. Drops all clients if this manager has halted or has no leader. */
+    private void tick() {
+        try {
+            String reason = checkAvailability();
+            unavailableReason = reason;
+            if (reason != null) {
+                streams.forEach(stream -> stream.drop(reason));
+                return;
+            }
+            Instant now = context.clock().instant();
+            long nanos = System.nanoTime();
+            int oldestCaGeneration = context.fabric()
+                    .view()
+                    .signingKeyGenerations(SigningKeyType.AUTHORITY)
+                    .oldest();
+            byte[] ping = ping(context.fabric().view());
+            for (NetmapStream stream : streams) {
+                if (stream.isExpired(now)) {
+                    stream.drop("client certificate of the watch stream has expired");
+                } else if (stream.isFromRetiredCa(oldestCaGeneration)) {
+                    stream.drop("client certificate of the watch stream was issued by a retired CA");
+                } else if (stream.isStalled(stallNanos)) {
+                    stream.drop("watch client has read nothing for " + stallNanos / 1_000_000_000 + " s");
+                } else {
+                    stream.ping(ping, PING_INTERVAL.toNanos());
+                    stream.prober().tick(nanos, age -> context.presence().confirmAlive(stream.node(), age));
+                }
+            }
+        } catch (RuntimeException e) {
+            LOGGER.log(Level.WARNING, "Failed to run the periodic check of watch streams", e);
+        }
+    }
+
+    private @Nullable String checkAvailability() {
+        if (context.fabric().haltCause() != null) {
+            return "this manager has halted; try another manager";
+        }
+        long now = System.nanoTime();
+        if (context.fabric().log().status().leader() != null) {
+            leaderSeenNanos = now;
+        }
+        return now - leaderSeenNanos >= LEADERLESS_TIMEOUT.toNanos()
+                ? "this manager has no leader; try another manager"
+                : null;
+    }
+
+    private static byte[] ping(FabricView view) {
+        return encode(Map.of("ping", view.revision()));
+    }
+
+    private static byte[] encode(Object message) {
+        return (Json.mapper().writeValueAsString(message) + "\n").getBytes(StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public void close() {
+        subscription.close();
+        publisher.shutdownNow();
+        streams.forEach(stream -> stream.drop("manager is shutting down"));
+        writers.shutdownNow();
+    }
+}

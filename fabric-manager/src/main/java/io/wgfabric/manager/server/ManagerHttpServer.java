@@ -1,0 +1,24 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.core.crypto.ReloadableKeyManager;
+import io.wgfabric.manager.rest.RestService;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/** The HTTP server that exposes a manager's API: either the standalone server or an embedding application's. */
+public interface ManagerHttpServer {
+    /**
+     * Checks that the server can start, before any state is changed.
+     *
+     * @throws IOException if it cannot start
+     */
+    void check(ServerSettings settings) throws IOException;
+
+    /** Serves the API over TLS 1.3, with optional client certificates, until the returned handle is closed. */
+    AutoCloseable serve(
+            RestService service,
+            ReloadableKeyManager keyManager,
+            X509ExtendedTrustManager trustManager,
+            ServerSettings settings);
+}

@@ -1,0 +1,379 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
+import io.wgfabric.api.common.NodeName;
+import io.wgfabric.api.common.Role;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.NodeKeys;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.crypto.Certificates;
+import io.wgfabric.core.crypto.ClusterTrustManager;
+import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.SignedNetmap;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.storage.HostPort;
+import io.wgfabric.manager.storage.InitCleanupHook;
+import io.wgfabric.manager.storage.SealingKeyFile;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts a manager by bootstrapping a cluster, joining one, or resuming from its data directory. On failure, everything
+ * that was opened is closed. The data directory is deleted too, but only if no cluster knows this manager.
+ */
+final class ManagerLauncher {
+    private static final Logger LOGGER = System.getLogger(ManagerLauncher.class.getName());
+
+    private ManagerLauncher() {}
+
+    static ManagerServer init(
+            Path dataDirectory, ServerSettings settings, List<Prefix> pools, ServerEnvironment environment)
+            throws IOException {
+        AdvertisedAddresses baseAddresses = preflight(settings, environment);
+        DataDirectory directory = DataDirectory.create(dataDirectory);
+        ReplicatedFabric fabric = null;
+        InitCleanupHook cleanupHook = InitCleanupHook.register(directory);
+        try {
+            ClusterBootstrap bootstrap = ClusterBootstrap.prepare(pools, environment);
+            ManagerCredentials credentials = bootstrap.credentials();
+            Path keyPath = directory.sealingKey(settings);
+            SealingKeyFile keyFile = SealingKeyFile.create(keyPath, bootstrap.sealingKey(), environment.passphrase());
+            directory.markKeyFileCreated(keyPath);
+            directory.saveEpoch(new DataDirectory.EpochState(1, true, null));
+            AdvertisedAddresses advertised =
+                    baseAddresses.withKey(keyFile.managerKey().publicKey());
+            ManagerAddressBook addressBook =
+                    new ManagerAddressBook(bootstrap.self(), DataDirectory.ManagerAddresses.NONE);
+            fabric = ReplicaLauncher.open(
+                    bootstrap.cluster(),
+                    directory.epoch().number(),
+                    bootstrap.self(),
+                    settings,
+                    directory,
+                    credentials,
+                    true,
+                    addressBook,
+                    environment);
+            bootstrap.commit(fabric, directory, settings, advertised);
+            directory.saveOperator(bootstrap.operatorFile(advertised.services().api()));
+            directory.saveSettings(settings);
+            return ManagerServer.serve(
+                    directory, settings, advertised, addressBook, fabric, environment, keyFile, credentials);
+        } catch (IOException | RuntimeException e) {
+            cleanUp(directory, fabric, true);
+            throw e;
+        } finally {
+            cleanupHook.close();
+        }
+    }
+
+    static ManagerServer join(
+            Path dataDirectory,
+            ServerSettings settings,
+            String token,
+            List<HostPort> managers,
+            ServerEnvironment environment)
+            throws IOException {
+        AdvertisedAddresses baseAddresses = preflight(settings, environment);
+        DataDirectory directory = DataDirectory.create(dataDirectory);
+        SealingKeyFile keyFile;
+        AdvertisedAddresses advertised;
+        try {
+            Path keyPath = directory.sealingKey(settings);
+            keyFile = SealingKeyFile.openForJoin(keyPath, environment.passphrase());
+            directory.markKeyFileCreated(keyPath);
+            advertised = baseAddresses.withKey(keyFile.managerKey().publicKey());
+            NodeStore node = new NodeStore(directory.identityStore());
+            JoinResponse response =
+                    JoinClient.join(node, joinOptions(settings, token, managers, advertised), environment.progress());
+            Bytes sealingKey = response.sealingKey();
+            if (sealingKey == null) {
+                throw new ControlException(
+                        403,
+                        "untrusted",
+                        "the join response contains no sealing key, which a"
+                                + " manager needs to decrypt the cluster secrets");
+            }
+            keyFile.replace(sealingKey.toArray());
+            Netmap netmap = InProcessAgentLauncher.loadNetmap(directory, environment.clock());
+            directory.saveEpoch(new DataDirectory.EpochState(netmap.epoch(), false, null));
+            // Persist all manager addresses now, because a recovery may exclude this manager before it learns them from
+            // the log.
+            directory.saveManagers(new DataDirectory.ManagerAddresses(response.replication(), netmap.managerApis()));
+            directory.saveSettings(settings);
+        } catch (ControlException e) {
+            // Without a response, the cluster may have admitted this node, so keep the directory for a retry.
+            cleanUp(
+                    directory,
+                    null,
+                    e.hadNoEffect() && !directory.identityStore().hasJoined());
+            throw e;
+        } catch (IOException | RuntimeException e) {
+            // Once the cluster has admitted this node, the directory holds the only copy of its identity and keys.
+            cleanUp(directory, null, !directory.identityStore().hasJoined());
+            throw e;
+        }
+        return resume(directory, settings, advertised, environment, keyFile, true);
+    }
+
+    /** Joins the sole manager of a new or restored cluster through its own replica, and persists its node files. */
+    static void joinInitial(
+            InitialManager manager,
+            ReplicatedFabric fabric,
+            Actor actor,
+            DataDirectory directory,
+            ServerSettings settings,
+            AdvertisedAddresses advertised)
+            throws IOException {
+        NodeStore node = new NodeStore(directory.identityStore());
+        NodeKeys keys = node.createKeys();
+        Netmap netmap = manager.register(fabric, actor, keys, settings, advertised);
+        node.completeJoin(
+                manager.identity(netmap, settings, advertised),
+                manager.tlsKeyPair().getPrivate(),
+                Certificates.encode(manager.certificate()),
+                manager.keyring().trustBundle(),
+                SignedNetmap.of(manager.keyring().signer().sign(netmap)));
+    }
+
+    private static JoinClient.JoinOptions joinOptions(
+            ServerSettings settings, String token, List<HostPort> managers, AdvertisedAddresses advertised) {
+        return new JoinClient.JoinOptions(
+                token,
+                Role.MGMT,
+                new NodeName(settings.name()),
+                settings.tunnel() ? settings.interfaceName() : null,
+                settings.wireguardPort(),
+                settings.sparePort(),
+                settings.advertise(),
+                advertised.services(),
+                managers.stream().map(HostPort::toString).toList());
+    }
+
+    static ManagerServer run(
+            Path dataDirectory, ServerSettings settings, List<HostPort> managers, ServerEnvironment environment)
+            throws IOException {
+        // Skip the WireGuard ports, which this manager's interfaces may still hold from the previous run.
+        PortChecker.checkProcessPorts(settings, environment.frontend());
+        DataDirectory directory = DataDirectory.open(dataDirectory);
+        SealingKeyFile keyFile;
+        AdvertisedAddresses baseAddresses;
+        try {
+            ServerSettings stored = directory.settings();
+            if (!settings.name().equals(stored.name())
+                    || !settings.interfaceName().equals(stored.interfaceName())) {
+                throw new IOException("cannot change the name or interface of a manager after it has joined (name "
+                        + stored.name() + ", interface " + stored.interfaceName() + ")");
+            }
+            requireNoClone(directory, stored, environment);
+            keyFile = SealingKeyFile.open(directory.sealingKey(settings), environment.passphrase());
+            if (!settings.equals(stored)) {
+                directory.saveSettings(settings);
+            }
+            List<HostPort> hints = managers.stream()
+                    .filter(address -> !address.equals(settings.apiAddress()))
+                    .toList();
+            if (!hints.isEmpty()) {
+                directory.saveManagers(directory.managers().withHints(hints, settings.replicationPort()));
+            }
+            baseAddresses =
+                    AdvertisedAddresses.awaitResolvable(settings, environment.featureLevel(), environment.progress());
+        } catch (IOException | RuntimeException e) {
+            cleanUp(directory, null, false);
+            throw e;
+        }
+        return resume(
+                directory,
+                settings,
+                baseAddresses.withKey(keyFile.managerKey().publicKey()),
+                environment,
+                keyFile,
+                false);
+    }
+
+    /**
+     * Fails if another manager is running with this identity. Each copy would acknowledge entries that the other lacks.
+     */
+    private static void requireNoClone(DataDirectory directory, ServerSettings stored, ServerEnvironment environment)
+            throws IOException {
+        IdentityStore.Identity identity = directory.identityStore().identity();
+        ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
+        HostPort api = stored.apiAddress();
+        ClusterTrustManager selfTrust = new ClusterTrustManager(
+                credentials::trustBundle,
+                identity.cluster(),
+                remote -> remote.node().equals(identity.node()),
+                environment.clock());
+        if (ConnectivityProbe.isTrustedServer(api, credentials.sslContext(selfTrust))) {
+            throw new IOException("this manager is already running at " + api + ": " + directory.root()
+                    + " is a copy of its data directory and must not be used; join with a new --data and a new token");
+        }
+    }
+
+    /** Checks that this machine can satisfy the settings, and returns the addresses that the manager will advertise. */
+    static AdvertisedAddresses preflight(ServerSettings settings, ServerEnvironment environment) throws IOException {
+        PortChecker.check(settings, environment.frontend());
+        if (settings.tunnel()) {
+            environment.agentLauncher().check(settings);
+        }
+        return AdvertisedAddresses.of(settings, environment.featureLevel());
+    }
+
+    /** Starts a manager from an initialized data directory, and returns once a quorum has confirmed the local state. */
+    private static ManagerServer resume(
+            DataDirectory directory,
+            ServerSettings settings,
+            AdvertisedAddresses advertised,
+            ServerEnvironment environment,
+            SealingKeyFile keyFile,
+            boolean awaitVoter)
+            throws IOException {
+        ReplicatedFabric fabric = null;
+        try {
+            IdentityStore.Identity identity = directory.identityStore().identity();
+            DataDirectory.EpochState epoch = directory.epoch();
+            requireIntact(directory, epoch);
+            ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
+            ManagerAddressBook addressBook = loadAddressBook(directory, identity.node(), environment.clock());
+            fabric = ReplicaLauncher.open(
+                    identity.cluster(),
+                    epoch.number(),
+                    identity.node(),
+                    settings,
+                    directory,
+                    credentials,
+                    false,
+                    addressBook,
+                    environment);
+            if (!epoch.begun()) {
+                directory.saveEpoch(epoch.withLog());
+            }
+            Runnable renewal = renewalTask(directory, credentials, fabric, keyFile, environment);
+            renewal.run();
+            ReplicaCatchUpWaiter.await(
+                    fabric,
+                    identity.node(),
+                    addressBook,
+                    ManagerRemovalDetector.of(directory, credentials, fabric),
+                    renewal,
+                    environment.progress());
+            ManagerServer server = ManagerServer.serve(
+                    directory, settings, advertised, addressBook, fabric, environment, keyFile, credentials);
+            if (awaitVoter) {
+                try {
+                    ReplicaCatchUpWaiter.awaitVoter(fabric, identity.node(), environment.progress());
+                } catch (IOException | RuntimeException e) {
+                    server.close();
+                    throw e;
+                }
+            }
+            return server;
+        } catch (IOException | RuntimeException e) {
+            cleanUp(directory, fabric, false);
+            throw e;
+        }
+    }
+
+    /** Returns the other managers' addresses, with their names taken from the stored netmap. */
+    private static ManagerAddressBook loadAddressBook(DataDirectory directory, NodeId self, InstantSource clock)
+            throws IOException {
+        ManagerAddressBook addressBook = new ManagerAddressBook(self, directory.managers());
+        try {
+            addressBook.addNames(InProcessAgentLauncher.loadNetmap(directory, clock));
+        } catch (CryptoException e) {
+            LOGGER.log(Level.WARNING, "Cannot verify the stored netmap: {0}", e.getMessage());
+        }
+        return addressBook;
+    }
+
+    /**
+     * Fails if the data directory has an unfinished quorum recovery or has lost its Raft log. A manager must not rejoin
+     * under its old ID without the entries that it acknowledged.
+     */
+    private static void requireIntact(DataDirectory directory, DataDirectory.EpochState epoch) throws IOException {
+        if (epoch.recovering() != null) {
+            throw new IOException("recovery to epoch " + epoch.number() + " in " + directory.root()
+                    + " was interrupted; finish it with 'fabric server recover --data " + directory.root() + " --yes'");
+        }
+        if (epoch.begun() && !directory.hasLog()) {
+            throw new IOException("the Raft log is missing from " + directory.root()
+                    + ", so this manager cannot rejoin safely; remove it with 'fabric node remove'"
+                    + " on another manager, then delete the directory and join with a new token");
+        }
+    }
+
+    /**
+     * Returns a task that renews this manager's certificate from its local copy of the cluster state. The other
+     * managers reject an expired certificate.
+     */
+    private static Runnable renewalTask(
+            DataDirectory directory,
+            ManagerCredentials credentials,
+            ReplicatedFabric fabric,
+            SealingKeyFile keyFile,
+            ServerEnvironment environment)
+            throws IOException {
+        ManagerCertificateRenewer renewer =
+                new ManagerCertificateRenewer(directory.identityStore(), credentials, fabric.clock());
+        AtomicBoolean warned = new AtomicBoolean();
+        SealingKeyUpdater sealingKeyUpdater = new SealingKeyUpdater(
+                keyFile, directory.identityStore().identity().node());
+        return () -> {
+            FabricView view = fabric.view();
+            if (view.cluster().isEmpty()) {
+                return;
+            }
+            try {
+                renewer.renewIfNeeded(
+                        view,
+                        ClusterKeyring.open(
+                                view, sealingKeyUpdater.sealerFor(view), environment.certificateLifetime()));
+            } catch (CryptoException e) {
+                LOGGER.log(
+                        warned.getAndSet(true) ? Level.DEBUG : Level.WARNING,
+                        "Cannot check the manager certificate for renewal yet: {0}",
+                        e.getMessage());
+            }
+        };
+    }
+
+    /**
+     * Closes the replica and releases the data directory.
+     *
+     * @param discard whether to also delete the directory
+     */
+    static void cleanUp(DataDirectory directory, @Nullable ReplicatedFabric fabric, boolean discard)
+            throws IOException {
+        // Clear the interrupt that aborted startup, so that it does not also abort the wait for the log's threads.
+        boolean interrupted = Thread.interrupted();
+        try (directory) {
+            if (fabric != null) {
+                fabric.close();
+            }
+            if (discard) {
+                directory.discard();
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

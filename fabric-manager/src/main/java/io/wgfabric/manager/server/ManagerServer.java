@@ -1,0 +1,360 @@
+package io.wgfabric.manager.server;
+
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.Node;
+import io.wgfabric.core.DeviceAdmission;
+import io.wgfabric.core.NodeAdmission;
+import io.wgfabric.core.TokenIssuer;
+import io.wgfabric.core.manager.ClusterKeyring;
+import io.wgfabric.core.manager.NetmapPublisher;
+import io.wgfabric.core.manager.PresharedKeyIssuer;
+import io.wgfabric.core.manager.RejectionAggregator;
+import io.wgfabric.core.manager.SealingKeyRotation;
+import io.wgfabric.core.manager.SigningKeyRotation;
+import io.wgfabric.core.presence.MonotonicClock;
+import io.wgfabric.core.presence.NetmapDriftDetector;
+import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.manager.rest.ObservedPeerEndpoints;
+import io.wgfabric.manager.rest.RestApiContext;
+import io.wgfabric.manager.rest.RestService;
+import io.wgfabric.manager.rest.auth.PermissiveClientTrustManager;
+import io.wgfabric.manager.storage.DataDirectory;
+import io.wgfabric.manager.storage.HostPort;
+import io.wgfabric.manager.storage.PassphraseProvider;
+import io.wgfabric.manager.storage.SealingKeyFile;
+import io.wgfabric.manager.storage.ServerSettings;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A running manager: a server that holds a Raft replica of the cluster state and serves the REST API. It serves from
+ * the moment {@link #init}, {@link #join} or {@link #run} returns until it is closed.
+ */
+public final class ManagerServer implements AutoCloseable {
+    private static final Logger LOGGER = System.getLogger(ManagerServer.class.getName());
+
+    private final RestApiContext context;
+    private final ServerSettings settings;
+    private final IdentityStore node;
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private final AtomicBoolean closing = new AtomicBoolean();
+    private final AtomicBoolean removed = new AtomicBoolean();
+    private volatile @Nullable Throwable haltCause;
+
+    /** The resources to close, in reverse order of creation. */
+    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+
+    private ManagerServer(RestApiContext context, ServerSettings settings, IdentityStore node) {
+        this.context = context;
+        this.settings = settings;
+        this.node = node;
+    }
+
+    /**
+     * Bootstraps a new cluster with this machine as its first manager.
+     *
+     * @throws IOException if the data directory or a port is unavailable, in which case no files are left behind
+     */
+    public static ManagerServer init(
+            Path dataDirectory, ServerSettings settings, List<Prefix> pools, ServerEnvironment environment)
+            throws IOException {
+        return ManagerLauncher.init(dataDirectory, settings, pools, environment);
+    }
+
+    /** Joins a cluster through the managers listed in the token. */
+    public static ManagerServer join(
+            Path dataDirectory, ServerSettings settings, String token, ServerEnvironment environment)
+            throws IOException {
+        return join(dataDirectory, settings, token, List.of(), environment);
+    }
+
+    /**
+     * Joins a cluster as an additional manager. Waits for an existing manager to respond, and returns once this one is
+     * a voter.
+     *
+     * @param managers API addresses to try before those listed in the token
+     * @throws ControlException if the cluster rejects the join, in which case no files are left behind
+     */
+    public static ManagerServer join(
+            Path dataDirectory,
+            ServerSettings settings,
+            String token,
+            List<HostPort> managers,
+            ServerEnvironment environment)
+            throws IOException {
+        return ManagerLauncher.join(dataDirectory, settings, token, managers, environment);
+    }
+
+    /**
+     * Restarts an existing manager.
+     *
+     * @param settings the new settings, which are persisted
+     */
+    public static ManagerServer run(Path dataDirectory, ServerSettings settings, ServerEnvironment environment)
+            throws IOException {
+        return run(dataDirectory, settings, List.of(), environment);
+    }
+
+    /**
+     * Restarts an existing manager when the addresses of the others may have changed. Returns once a quorum is
+     * connected.
+     *
+     * @param managers API addresses of other managers, which are persisted and used in addition to the known ones
+     */
+    public static ManagerServer run(
+            Path dataDirectory, ServerSettings settings, List<HostPort> managers, ServerEnvironment environment)
+            throws IOException {
+        return ManagerLauncher.run(dataDirectory, settings, managers, environment);
+    }
+
+    /**
+     * Changes the passphrase of the file in which a stopped manager stores the key for the cluster's secrets.
+     *
+     * @param passphrase the current passphrase, if any
+     * @param newPassphrase the new passphrase, or null to leave the file unencrypted
+     * @throws IOException if the passphrase is wrong or the manager is running, in which case nothing is changed
+     */
+    public static void changePassphrase(
+            Path dataDirectory, PassphraseProvider passphrase, byte @Nullable [] newPassphrase) throws IOException {
+        try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
+            SealingKeyFile.open(directory.sealingKey(directory.settings()), passphrase)
+                    .changePassphrase(newPassphrase);
+        }
+    }
+
+    /** Returns whether the directory contains a manager that has bootstrapped or joined a cluster. */
+    public static boolean exists(Path dataDirectory) throws IOException {
+        return DataDirectory.localAddress(dataDirectory).isPresent();
+    }
+
+    /**
+     * Deletes the leftovers of an unfinished bootstrap or join.
+     *
+     * @throws IOException if the directory contains a manager or is in use
+     */
+    public static void clear(Path dataDirectory) throws IOException {
+        try (DataDirectory directory = DataDirectory.create(dataDirectory)) {
+            directory.discard();
+        }
+    }
+
+    /**
+     * Removes a stopped manager's interfaces and host rules and erases its data directory, without notifying the
+     * cluster.
+     *
+     * @throws IOException if the manager is running, in which case nothing is changed
+     */
+    public static void erase(Path dataDirectory) throws IOException {
+        try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
+            InProcessAgentLauncher.tearDown(directory.identityStore());
+            directory.discard();
+        }
+    }
+
+    /** Returns the settings stored in a data directory. */
+    public static ServerSettings settings(Path dataDirectory) throws IOException {
+        return DataDirectory.settings(dataDirectory);
+    }
+
+    /**
+     * Starts a manager's REST API and other services, once its Raft replica is open. On success, the server owns the
+     * data directory and the replica.
+     */
+    static ManagerServer serve(
+            DataDirectory directory,
+            ServerSettings settings,
+            AdvertisedAddresses advertised,
+            ManagerAddressBook addressBook,
+            ReplicatedFabric fabric,
+            ServerEnvironment environment,
+            SealingKeyFile keyFile,
+            ManagerCredentials credentials)
+            throws IOException {
+        IdentityStore node = directory.identityStore();
+        SealingKeyUpdater sealingKeyUpdater =
+                new SealingKeyUpdater(keyFile, node.identity().node());
+        ClusterKeyring keyring =
+                ClusterKeyring.tracking(fabric::view, sealingKeyUpdater::sealerFor, environment.certificateLifetime());
+        NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
+        RejectionAggregator refusals = new RejectionAggregator();
+        NodePresenceTracker presence = new NodePresenceTracker(new MonotonicClock(environment.clock()));
+        fabric.onDatagram(presence::onGossip);
+        RestApiContext context = new RestApiContext(
+                fabric,
+                keyring,
+                new NodeAdmission(
+                        fabric,
+                        keyring,
+                        netmaps,
+                        refusals,
+                        sealingKeyUpdater::keyFor,
+                        fabric.clock(),
+                        presence::isOffline),
+                new TokenIssuer(fabric, keyring),
+                new SealingKeyRotation(fabric, sealingKeyUpdater::keyFor),
+                new SigningKeyRotation(fabric, keyring, sealingKeyUpdater::keyFor, fabric.clock()),
+                new PresharedKeyIssuer(fabric, sealingKeyUpdater::keyFor),
+                new DeviceAdmission(fabric, keyring, refusals, presence, sealingKeyUpdater::keyFor),
+                netmaps,
+                refusals,
+                presence,
+                new ObservedPeerEndpoints(),
+                new NetmapDriftDetector(),
+                node.identity().node(),
+                fabric.clock());
+        ManagerServer server = new ManagerServer(context, settings, node);
+        try {
+            server.startServices(directory, node, advertised, addressBook, sealingKeyUpdater, credentials, environment);
+        } catch (IOException | RuntimeException e) {
+            server.closeResources();
+            throw e;
+        }
+        server.resources.addLast(fabric);
+        server.resources.addLast(directory);
+        return server;
+    }
+
+    private void startServices(
+            DataDirectory directory,
+            IdentityStore node,
+            AdvertisedAddresses advertised,
+            ManagerAddressBook addressBook,
+            SealingKeyUpdater sealingKeyUpdater,
+            ManagerCredentials credentials,
+            ServerEnvironment environment)
+            throws IOException {
+        RestService service = new RestService(context);
+        resources.addFirst(service);
+        resources.addFirst(environment
+                .frontend()
+                .serve(
+                        service,
+                        credentials.keyManager(),
+                        new PermissiveClientTrustManager(
+                                credentials.trustBundle().activeCa()),
+                        settings));
+        ManagerBackgroundTasks tasks = new ManagerBackgroundTasks(
+                context,
+                settings,
+                advertised,
+                addressBook,
+                sealingKeyUpdater,
+                new ManagerCertificateRenewer(
+                        node, credentials, context.fabric().clock()),
+                directory,
+                () -> ManagerRemovalDetector.of(directory, credentials, context.fabric()),
+                this::onRemoved,
+                this::onHalted);
+        resources.addFirst(tasks);
+        tasks.start();
+        if (settings.stunPort() != 0) {
+            resources.addFirst(StunServer.start(settings.bind(), settings.stunPort()));
+        }
+        if (settings.tunnel()) {
+            AgentLauncher.RunningAgent agent = environment.agentLauncher().start(node, settings);
+            resources.addFirst(agent);
+            context.observedEndpoints().setSource(agent::observedEndpoint);
+        }
+        LOGGER.log(
+                Level.INFO,
+                "Manager {0} is serving cluster {1} at {2}",
+                self().name(),
+                context.keyring().cluster(),
+                advertised.services().api());
+    }
+
+    private void onRemoved() {
+        if (removed.compareAndSet(false, true)) {
+            closeAsync();
+        }
+    }
+
+    private void onHalted() {
+        haltCause = context.fabric().haltCause();
+        closeAsync();
+    }
+
+    /** Closes the server on a new thread, so that a background task can call this without deadlocking. */
+    private void closeAsync() {
+        new Thread(this::close, "fabric-stop").start();
+    }
+
+    /** Returns this manager's node in the replicated state. */
+    public Node self() {
+        return context.fabric().view().node(context.self()).orElseThrow();
+    }
+
+    /** Returns the join token issuer. */
+    public TokenIssuer tokens() {
+        return context.tokens();
+    }
+
+    /** Returns the local replica, which is closed together with the server. */
+    public ReplicatedFabric fabric() {
+        return context.fabric();
+    }
+
+    public ServerSettings settings() {
+        return settings;
+    }
+
+    /** Blocks until the server is closed, and returns whether it was removed from the cluster. */
+    public boolean awaitStop() throws InterruptedException {
+        stopped.await();
+        return removed.get();
+    }
+
+    /**
+     * Returns the failure that halted this server, such as a disk error, or null if it is running or stopped for
+     * another reason.
+     */
+    public @Nullable Throwable haltCause() {
+        return haltCause;
+    }
+
+    /** Stops the server, transferring leadership and keeping the data directory for the next start. Idempotent. */
+    @Override
+    public void close() {
+        if (closing.compareAndSet(false, true)) {
+            closeResources();
+            if (removed.get()) {
+                tearDownInterfaces();
+            }
+            stopped.countDown();
+        }
+    }
+
+    /**
+     * Removes the interfaces of a manager that was removed from the cluster. A normal shutdown leaves the tunnels up.
+     */
+    private void tearDownInterfaces() {
+        try {
+            InProcessAgentLauncher.tearDown(node);
+        } catch (IOException | NetworkConfigException e) {
+            LOGGER.log(Level.ERROR, e.getMessage());
+        }
+    }
+
+    private void closeResources() {
+        for (AutoCloseable resource = resources.pollFirst(); resource != null; resource = resources.pollFirst()) {
+            try {
+                resource.close();
+            } catch (Exception e) {
+                LOGGER.log(
+                        Level.WARNING, "Failed to close " + resource.getClass().getSimpleName(), e);
+            }
+        }
+    }
+}

@@ -1,0 +1,247 @@
+package io.wgfabric.javalin.http;
+
+import io.wgfabric.core.ratelimit.ClientIpNormalizer;
+import io.wgfabric.manager.rest.RestService;
+import io.wgfabric.manager.rest.watch.FairConnectionLimiter;
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.CyclicTimeout;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ssl.SslConnection;
+import org.eclipse.jetty.io.ssl.SslConnection.SslEndPoint;
+import org.eclipse.jetty.io.ssl.SslHandshakeListener;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Enforces {@link ConnectionLimits} by closing connections. Jetty's idle timeouts restart with every byte, so a client
+ * can evade them by trickling data; these deadlines are absolute. Thread-safe.
+ *
+ * <p>A connection is either idle, with a deadline for its next request, or has requests in flight, each with a deadline
+ * to complete. A stalled handshake or stalled headers therefore need no separate timer.
+ */
+final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connection.Listener, SslHandshakeListener {
+    private static final String REQUEST_ATTRIBUTE = ConnectionLimitEnforcer.class.getName() + ".request";
+
+    private final ConnectionLimits limits;
+    private final RestService service;
+    private final Map<EndPoint, ClientConnection> clients = new ConcurrentHashMap<>();
+
+    /** Unauthenticated connections, grouped by source address. */
+    private final FairConnectionLimiter<ClientConnection> unauthenticated;
+
+    /** Authenticated connections, grouped by node or operator. */
+    private final FairConnectionLimiter<ClientConnection> authenticated;
+
+    /** The memory held by responses that clients have not read yet, in KiB. */
+    private final PerSourceQuota responseBuffers = new PerSourceQuota(
+            ConnectionLimits.MAX_UNREAD_KIB, ConnectionLimits.MAX_UNREAD_KIB / ConnectionLimits.SOURCE_SHARE_DIVISOR);
+
+    ConnectionLimitEnforcer(Handler next, ConnectionLimits limits, RestService service) {
+        super(next);
+        this.limits = limits;
+        this.service = service;
+        unauthenticated = new FairConnectionLimiter<>(limits.maxUnauthenticated(), limits.maxUnauthenticated(), true);
+        authenticated = new FairConnectionLimiter<>(limits.maxAuthenticated(), limits.maxPerPrincipal(), false);
+    }
+
+    /** Returns the callback through which the handler controls a request's connection. */
+    static io.wgfabric.manager.http.RestRequest.Connection of(Request request) {
+        return request.getAttribute(REQUEST_ATTRIBUTE) instanceof InFlightRequest inFlight
+                ? inFlight
+                : io.wgfabric.manager.http.RestRequest.Connection.NOOP;
+    }
+
+    /** Returns the number of unauthenticated connections. */
+    int unauthenticatedCount() {
+        return unauthenticated.size();
+    }
+
+    @Override
+    public void onOpened(Connection connection) {
+        // Count only the outer TLS connection; the inner one belongs to the same client.
+        if (connection instanceof SslConnection tls) {
+            String address = tls.getEndPoint().getRemoteSocketAddress() instanceof InetSocketAddress remote
+                    ? remote.getAddress().getHostAddress()
+                    : "";
+            ClientConnection client = new ClientConnection(getServer().getScheduler(), tls.getEndPoint(), address);
+            clients.put(tls.getEndPoint(), client);
+            client.schedule(limits.firstRequest().toMillis(), TimeUnit.MILLISECONDS);
+            client.onOpened();
+        }
+    }
+
+    /**
+     * Returns the state tracked for a client connection, or null if there is none.
+     *
+     * @param decrypted the endpoint inside the TLS connection
+     */
+    private @Nullable ClientConnection client(EndPoint decrypted) {
+        return decrypted instanceof SslEndPoint inner
+                ? clients.get(inner.getSslConnection().getEndPoint())
+                : null;
+    }
+
+    private static void evict(@Nullable ClientConnection client) {
+        if (client != null) {
+            client.onTimeoutExpired();
+        }
+    }
+
+    /** Marks a client that presents a node certificate as authenticated before its first request. */
+    @Override
+    public void handshakeSucceeded(Event event) {
+        ClientConnection client = client(event.getEndPoint());
+        try {
+            if (client != null
+                    && event.getSSLEngine().getSession().getPeerCertificates() instanceof X509Certificate[] chain) {
+                service.memberId(chain).ifPresent(client::markAuthenticated);
+            }
+        } catch (SSLPeerUnverifiedException e) {
+            // The client presented no certificate, which is normal for operators.
+            return;
+        }
+    }
+
+    @Override
+    public void onClosed(Connection connection) {
+        if (connection instanceof SslConnection tls) {
+            ClientConnection client = clients.remove(tls.getEndPoint());
+            if (client != null) {
+                client.onClosed();
+            }
+        }
+    }
+
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) throws Exception {
+        ClientConnection client =
+                client(request.getConnectionMetaData().getConnection().getEndPoint());
+        if (client != null) {
+            client.onRequestStart();
+            InFlightRequest inFlight = new InFlightRequest(client);
+            request.setAttribute(REQUEST_ATTRIBUTE, inFlight);
+            Request.addCompletionListener(request, failure -> inFlight.onCompleted());
+        }
+        return super.handle(request, response, callback);
+    }
+
+    /** A request in flight, with its deadline and reserved response memory. */
+    private final class InFlightRequest implements io.wgfabric.manager.http.RestRequest.Connection {
+        private final ClientConnection client;
+        private final Scheduler.Task deadline;
+        private int heldKib;
+        private boolean completed;
+
+        InFlightRequest(ClientConnection client) {
+            this.client = client;
+            deadline = client.getScheduler().schedule(client::onTimeoutExpired, limits.response());
+        }
+
+        @Override
+        public void markAuthenticated(String id) {
+            client.markAuthenticated(id);
+        }
+
+        @Override
+        public void disableTimeout() {
+            deadline.cancel();
+        }
+
+        @Override
+        public synchronized boolean tryReserve(int bytes) {
+            int kib = bytes / 1024;
+            if (completed || !responseBuffers.tryAcquire(client.address, kib)) {
+                return false;
+            }
+            heldKib += kib;
+            return true;
+        }
+
+        void onCompleted() {
+            deadline.cancel();
+            synchronized (this) {
+                completed = true;
+                responseBuffers.release(client.address, heldKib);
+            }
+            client.onRequestEnd();
+        }
+    }
+
+    /** The state of one client connection, which times out if it makes no progress. */
+    private final class ClientConnection extends CyclicTimeout {
+        private final EndPoint endPoint;
+        private final String address;
+
+        /** The party that this connection counts against: its source address, or its authenticated node or operator. */
+        private String owner;
+
+        private boolean isAuthenticated;
+        private int activeRequests;
+        private boolean closed;
+
+        ClientConnection(Scheduler scheduler, EndPoint endPoint, String address) {
+            super(scheduler);
+            this.endPoint = endPoint;
+            this.address = address;
+            this.owner = ClientIpNormalizer.normalize(address);
+        }
+
+        void onOpened() {
+            ClientConnection evicted;
+            synchronized (this) {
+                evicted = closed ? null : unauthenticated.add(owner, this);
+            }
+            evict(evicted);
+        }
+
+        synchronized void onRequestStart() {
+            activeRequests++;
+            cancel();
+        }
+
+        void markAuthenticated(String principal) {
+            ClientConnection evicted;
+            synchronized (this) {
+                if (isAuthenticated || closed) {
+                    return;
+                }
+                unauthenticated.remove(owner, this);
+                isAuthenticated = true;
+                owner = principal;
+                evicted = authenticated.add(principal, this);
+            }
+            evict(evicted);
+        }
+
+        synchronized void onRequestEnd() {
+            activeRequests--;
+            if (activeRequests == 0 && !closed) {
+                Duration timeout = isAuthenticated ? limits.nextRequest() : limits.unauthenticatedIdle();
+                schedule(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            }
+        }
+
+        synchronized void onClosed() {
+            closed = true;
+            (isAuthenticated ? authenticated : unauthenticated).remove(owner, this);
+            destroy();
+        }
+
+        @Override
+        public void onTimeoutExpired() {
+            service.recordDroppedConnection();
+            endPoint.close();
+        }
+    }
+}

@@ -1,0 +1,115 @@
+package io.wgfabric.scale.agents;
+
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.agent.client.ControlException;
+import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.server.NativeCryptoInstaller;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Attacks managers with anonymous connections, a malicious peer and a malicious operator. Prints one
+ * {@link DosAttack.AttackStats} per second and exits when standard input is closed.
+ *
+ * <p>Arguments: {@code CLIENTS ADDRESSES TOKEN-FILE OPERATOR-FILE MANAGER…}. Pass {@code -} for a file to disable that
+ * attacker.
+ */
+public final class DosAttackerMain {
+    private static final String NO_FILE = "-";
+
+    private final LongAdder requests = new LongAdder();
+
+    private DosAttackerMain() {}
+
+    @SuppressWarnings("SystemOut") // the parent process reads standard output
+    public static void main(String[] arguments) throws IOException {
+        NativeCryptoInstaller.install();
+        List<String> managers = List.of(arguments).subList(4, arguments.length);
+        DosAttackerMain attackers = new DosAttackerMain();
+        ScheduledExecutorService executor = Executors.newScheduledThreadPool(3);
+        if (!arguments[2].equals(NO_FILE)) {
+            JoinedNode peer = JoinedNode.join(
+                    "mallory-" + ProcessHandle.current().pid(),
+                    Files.readString(Path.of(arguments[2])),
+                    managers,
+                    JoinedNode.endpoints(65_000, 1_000),
+                    false);
+            executor.execute(() -> attackers.attackAsPeer(peer, managers));
+        }
+        if (!arguments[3].equals(NO_FILE)) {
+            ControlClient operator = ManagerApiClientFactory.forOperator(Path.of(arguments[3]));
+            executor.execute(() -> attackers.attackAsOperator(operator));
+        }
+        try (AnonymousConnectionFlood flood = new AnonymousConnectionFlood(
+                Integer.parseInt(arguments[0]), Integer.parseInt(arguments[1]), managers)) {
+            var unused = executor.scheduleAtFixedRate(
+                    () -> System.out.println(new DosAttack.AttackStats(
+                            flood.openConnections(),
+                            flood.connects.sum(),
+                            flood.connectFailures.sum(),
+                            attackers.requests.sum())),
+                    1,
+                    1,
+                    TimeUnit.SECONDS);
+            while (System.in.read() >= 0) {
+                // Ignore the input; only end of file matters.
+            }
+        } finally {
+            executor.shutdownNow();
+        }
+    }
+
+    /** Acts as a malicious peer that floods requests, opens unlimited netmap streams and changes its endpoints. */
+    private void attackAsPeer(JoinedNode peer, List<String> managers) {
+        ControlClient client = new ControlClient(peer.tls(), managers, null);
+        String nodePath = "/v1/nodes/" + peer.node().id();
+        List<InputStream> streams = new ArrayList<>();
+        for (int i = 0; !Thread.currentThread().isInterrupted(); i++) {
+            NodeEndpoints endpoints = JoinedNode.endpoints(65_000, 1_000 + i % 60_000);
+            attempt(() -> client.call("PUT", nodePath + "/reach", Map.of("endpoints", endpoints), Void.class));
+            attempt(() -> client.call("POST", nodePath + "/rotate", null, Void.class));
+            attempt(() -> client.call("POST", "/v1/tokens", Map.of("role", "mgmt"), Void.class));
+            attempt(() -> streams.add(client.openStream("/v1/watch")));
+        }
+    }
+
+    /**
+     * Acts as a malicious operator that attempts privilege escalation and floods the audit log. The flood aims to evict
+     * other callers' entries.
+     */
+    private void attackAsOperator(ControlClient operator) {
+        while (!Thread.currentThread().isInterrupted()) {
+            attempt(() -> operator.call("POST", "/v1/tokens", Map.of("role", "mgmt", "ttlSeconds", 600), Void.class));
+            attempt(() -> operator.call("POST", "/v1/operators", Map.of("name", "eve2"), Void.class));
+            attempt(() -> operator.call("POST", "/v1/tokens", Map.of("role", "peer", "ttlSeconds", 600), Void.class));
+            attempt(() -> operator.call("GET", "/v1/backup", null, String.class));
+        }
+    }
+
+    private interface ApiCall {
+        void run() throws IOException;
+    }
+
+    /** Sends one request and ignores rejections. Backs off after any other failure, like a well-behaved client. */
+    private void attempt(ApiCall call) {
+        requests.increment();
+        try {
+            call.run();
+        } catch (ControlException | IOException e) {
+            if (!(e instanceof ControlException controlException && controlException.isRejection())) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+            }
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package io.wgfabric.scale.bench;
+
+import com.sun.net.httpserver.HttpsServer;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.node.MeshSettings;
+import io.wgfabric.api.node.Topology;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.EmbeddedFabric;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.log.RaftMemberStatus;
+import io.wgfabric.core.replica.ReplicatedFabric;
+import io.wgfabric.core.wire.JoinRequest;
+import io.wgfabric.manager.EmbeddedManager;
+import io.wgfabric.manager.http.JdkHttpServerAdapter;
+import io.wgfabric.manager.http.RequestHandler;
+import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
+import io.wgfabric.scale.bench.member.BenchmarkRpcServer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
+
+/**
+ * Runs an embedded manager for the join benchmark. It accepts joins over HTTPS on the JDK's HTTP server, and as library
+ * calls through a {@link BenchmarkRpcServer}.
+ */
+public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBackend {
+    /** A non-default port, because the standalone managers in the same run use the default ports. */
+    static final int PORT = 7444;
+
+    private static final Actor ACTOR = Actor.application("bench");
+
+    private final EmbeddedFabric fabric;
+    private final String token;
+
+    private JoinBenchmarkManagerMain(EmbeddedFabric fabric, String token) {
+        this.fabric = fabric;
+        this.token = token;
+    }
+
+    /**
+     * Starts the manager.
+     *
+     * @param arguments see {@link BenchmarkMemberConfig#toArguments}
+     */
+    public static void main(String[] arguments) throws Exception {
+        BenchmarkMemberConfig config = BenchmarkMemberConfig.parse(arguments);
+        List<String> members = config.peers().stream()
+                .map(peer -> peer.getHostString() + ":" + PORT)
+                .toList();
+        System.setProperty("sun.net.httpserver.nodelay", "true");
+        EmbeddedManager manager = EmbeddedManager.builder(
+                        config.dataDirectory(), members, "only this run has ever seen this cluster")
+                .self(members.get(config.index()))
+                .pools(List.of(Prefix.parse("100.64.0.0/10"), Prefix.parse("fd77:1::/48")))
+                .start();
+        HttpsServer server = HttpsServer.create(manager.address(), 1_000);
+        server.setHttpsConfigurator(JdkHttpServerAdapter.tls(manager.tls().context()));
+        server.setExecutor(Executors.newFixedThreadPool(8));
+        server.createContext(RequestHandler.API_PREFIX, new JdkHttpServerAdapter(manager.handler()));
+        server.start();
+        EmbeddedFabric fabric = manager.ready().join();
+        RequestId requestId = new RequestId(config.id());
+        String token = fabric.tokens()
+                .issue(
+                        ACTOR,
+                        requestId,
+                        CreateTokenRequest.builder()
+                                .unlimited()
+                                .ttl(Duration.ofHours(6))
+                                .build())
+                .toCompletableFuture()
+                .join()
+                .text();
+        MeshSettings policy = new MeshSettings(Topology.parse(System.getProperty("bench.topology", "hub")), null);
+        fabric.fabric()
+                .submit(ACTOR, new RequestId("topology"), new Command.SetMeshPolicy(policy))
+                .toCompletableFuture()
+                .join()
+                .orThrow();
+        BenchmarkRpcServer.serve(config.clientAddress(), new JoinBenchmarkManagerMain(fabric, token));
+    }
+
+    @Override
+    public CompletionStage<byte[]> append(byte[] request) {
+        return fabric.admission()
+                .join(Json.mapper().readValue(request, JoinRequest.class), "127.0.0.1")
+                .thenApply(response -> new byte[0]);
+    }
+
+    @Override
+    public String status() {
+        RaftMemberStatus status = ((ReplicatedFabric) fabric.fabric()).log().status();
+        boolean allVotersJoined = status.voters().size() == BenchmarkCluster.DEFAULT_SIZE;
+        return (allVotersJoined ? status.role().name().toLowerCase(Locale.ROOT) : "growing") + " " + status.term() + " "
+                + token;
+    }
+
+    @Override
+    public CompletionStage<Void> addVoter(String member) {
+        return CompletableFuture.failedFuture(new IllegalStateException(
+                "addVoter is not supported: embedded managers form their cluster automatically"));
+    }
+}
