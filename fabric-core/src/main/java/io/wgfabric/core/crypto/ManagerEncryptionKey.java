@@ -113,6 +113,6 @@ public final class ManagerEncryptionKey {
 
     @Override
     public String toString() {
-        return "ManagerKey";
+        return "ManagerEncryptionKey";
     }
 }

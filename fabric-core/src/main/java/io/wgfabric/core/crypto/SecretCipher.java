@@ -107,6 +107,6 @@ public final class SecretCipher {
 
     @Override
     public String toString() {
-        return "Sealer";
+        return "SecretCipher";
     }
 }

@@ -50,7 +50,7 @@ class OpenApiContractTest {
             JsonNode operation = openApi.operation(route);
             assertFalse(
                     operation.path("summary").asString().isEmpty(),
-                    route + ": add a summary and the request and response types in RouteTable");
+                    route + ": add a summary and the request and response types in RestRouteTable");
             assertTrue(ids.add(operation.path("operationId").asString()), route + ": duplicate operation ID");
             assertFalse(operation.path(OpenApiGenerator.ALLOWED_CALLERS_FIELD).isEmpty(), route);
         }

@@ -169,7 +169,7 @@ class SimulatorMutationTest {
                         "data cached after a failed fsync is synced without being rewritten",
                         WAL + "SegmentedLog.java",
                         "            DurableFiles.replace(disk, file, ByteBuffer.wrap(bytes, 0, end));\n",
-                        "            try (Disk.File left = disk.open(file, end)) { left.force(true); }\n",
+                        "            try (RaftDisk.File left = disk.open(file, end)) { left.force(true); }\n",
                         1000),
                 raftMutant(
                         "recovery treats an unsynced write as torn only if part of it is missing",

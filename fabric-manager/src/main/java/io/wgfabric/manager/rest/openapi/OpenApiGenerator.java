@@ -24,6 +24,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** Generates the OpenAPI 3.1.1 document of the REST API, solely from the {@code RestRouteTable}. */
 public final class OpenApiGenerator {
+    private static final String PROBLEM_SCHEMA = ProblemDetails.class.getSimpleName();
+
     public static final String PATH = "/openapi.json";
 
     /**
@@ -82,9 +84,9 @@ public final class OpenApiGenerator {
     /** Adds the schema of error responses (RFC 9457), listing all problem types as an enum. */
     private void addProblemSchema() {
         schemas.of(ProblemDetails.class, false);
-        ObjectNode problem = schemas.components().get("Problem");
+        ObjectNode problem = schemas.components().get(PROBLEM_SCHEMA);
         if (problem == null) {
-            throw new IllegalStateException("schema for Problem was not generated");
+            throw new IllegalStateException("schema " + PROBLEM_SCHEMA + " was not generated");
         }
         ArrayNode types = problem.withObjectProperty("properties")
                 .withObjectProperty("type")
@@ -188,7 +190,7 @@ public final class OpenApiGenerator {
                     .putObject("content")
                     .putObject(ProblemDetails.MEDIA_TYPE)
                     .putObject("schema")
-                    .put("$ref", "#/components/schemas/Problem");
+                    .put("$ref", "#/components/schemas/" + PROBLEM_SCHEMA);
         }
     }
 
