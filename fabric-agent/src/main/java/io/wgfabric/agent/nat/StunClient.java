@@ -55,16 +55,18 @@ public final class StunClient {
             DatagramSocket socket, InetSocketAddress server, Bytes transaction, long deadline) throws IOException {
         DatagramPacket packet = new DatagramPacket(new byte[StunCodec.MAX_BYTES + 1], StunCodec.MAX_BYTES + 1);
         while (true) {
-            long millis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
-            if (millis <= 0) {
+            long remainingNanos = deadline - System.nanoTime();
+            if (remainingNanos <= 0) {
                 return Optional.empty();
             }
+            // Round up: returning before the deadline would make the caller retransmit in a tight loop.
+            long millis = TimeUnit.NANOSECONDS.toMillis(remainingNanos) + 1;
             socket.setSoTimeout((int) Math.min(Integer.MAX_VALUE, millis));
             packet.setLength(packet.getData().length);
             try {
                 socket.receive(packet);
             } catch (SocketTimeoutException e) {
-                return Optional.empty();
+                continue;
             }
             if (packet.getSocketAddress().equals(server)) {
                 byte[] datagram = Arrays.copyOf(packet.getData(), packet.getLength());

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.nat.StunClient;
@@ -79,6 +80,15 @@ class StunServerTest {
                     Optional.empty(),
                     StunClient.query(
                             socket, socketAddress("127.0.0.1", silent.getLocalPort()), Duration.ofMillis(700)));
+
+            // The client sends the request and at most one retransmission in that time.
+            silent.setSoTimeout(100);
+            DatagramPacket request = new DatagramPacket(new byte[StunCodec.MAX_BYTES], StunCodec.MAX_BYTES);
+            silent.receive(request);
+            assertThrows(SocketTimeoutException.class, () -> {
+                silent.receive(request);
+                silent.receive(request);
+            });
         }
     }
 
