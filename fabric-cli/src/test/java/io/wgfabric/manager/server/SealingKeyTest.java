@@ -382,7 +382,7 @@ class SealingKeyTest {
         assertTrue(result.out().contains("generation 2"), result.out());
         String status = runCli("status", "--data", data).out();
         assertTrue(status.contains("Sealing key   generation 2"), status);
-        assertTrue(status.contains("Level         " + FeatureLevels.LATEST + "\n"), status);
+        assertTrue(status.contains("Feature level " + FeatureLevels.LATEST + "\n"), status);
 
         cluster.join("m2", TestCluster.issueToken(server, Role.MGMT, 1));
         // The second manager has no operator file, so the CLI authenticates with the manager's certificate.
