@@ -91,11 +91,8 @@ public final class Agent implements AutoCloseable {
         if (interfaceName == null) {
             throw new IOException("this node is not part of the mesh");
         }
-        return start(
-                store,
-                preferredManagers,
-                WireGuardBackendFactory.open(
-                        interfaceName, store.keyStore().keys().allPublic()));
+        var tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
+        return start(store, preferredManagers, tunnel);
     }
 
     /**
@@ -117,7 +114,7 @@ public final class Agent implements AutoCloseable {
         return agent;
     }
 
-    /** Loads the stored netmap, so that the first pass needs no manager. */
+    /** Loads the stored netmap, so that the agent can start while no manager is reachable. */
     void restoreNetmap(List<String> preferredManagers) throws IOException {
         store.netmapFile().read().ifPresent(stored -> receiver.restore(stored, preferredManagers));
         Netmap restored = receiver.netmap();
@@ -134,15 +131,13 @@ public final class Agent implements AutoCloseable {
         return identity;
     }
 
-    /**
-     * Blocks until the node is removed from the cluster and returns the reason, or empty if the agent is closed first.
-     */
+    /** Blocks until the node is removed from the cluster. Returns the reason, or empty if the agent is closed first. */
     public Optional<String> awaitRemoval() throws InterruptedException {
         terminated.await();
         return Optional.ofNullable(receiver.removalReason());
     }
 
-    /** Returns the latest netmap revision at which every peer was on its intended interface, main or spare. */
+    /** Returns the latest netmap revision that was fully applied to the WireGuard interfaces. */
     public Revision convergedRevision() {
         return reporter.status().converged().revision();
     }

@@ -22,11 +22,6 @@ final class AgentMetricsCollector {
     private PublicKey mainKey;
     private long rotations;
 
-    /**
-     * Creates a collector that reads from the given agent components.
-     *
-     * @param interfaces supplies the last observed interface state, or null before the first reconcile pass
-     */
     AgentMetricsCollector(
             NodeStore store,
             String backend,
@@ -63,10 +58,7 @@ final class AgentMetricsCollector {
                 status.observedAt());
     }
 
-    /**
-     * Returns the number of key rotations since the agent started. Each rotation changes the main key once and takes
-     * longer than the collection interval, so none is missed.
-     */
+    /** Counts key rotations by watching the main key. None is missed, as each outlasts the collection interval. */
     private long countRotations() {
         PublicKey current = keys.get().main().publicKey();
         if (!current.equals(mainKey)) {

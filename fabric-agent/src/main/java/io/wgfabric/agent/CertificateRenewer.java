@@ -25,12 +25,8 @@ import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renews the node's certificate automatically before it expires. A peer requests a new certificate from a manager for
- * the key that it generated when it joined. A manager issues its own, which this class picks up from the data
- * directory.
- *
- * <p>Level-triggered: each check compares the stored certificate with the current time, the active CA and the
- * certificate that the client presents. Thread-safe.
+ * Renews the node's certificate before it expires. A peer requests a new one from a manager, for the same key. A
+ * manager issues its own, which this class picks up from the data directory. Thread-safe.
  */
 public final class CertificateRenewer {
     private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
@@ -41,13 +37,9 @@ public final class CertificateRenewer {
     private final ControlClient client;
     private final InstantSource clock;
 
-    /**
-     * The monotonic clock that measures retry delays. A brief forward jump of the wall clock therefore cannot postpone
-     * a retry for days.
-     */
+    /** Measures retry delays, so that a jump of the wall clock cannot postpone a retry for days. */
     private final InstantSource monotonicClock;
 
-    /** The cached properties of the node's certificate and trust bundle, as of the last renewal check. */
     private CertificateStatus status;
 
     private X509Certificate activeCertificate;
@@ -73,18 +65,14 @@ public final class CertificateRenewer {
         status = CertificateStatus.of(activeCertificate, activeTrustBundle);
     }
 
-    /**
-     * Properties of a stored certificate, cached because they are checked on every heartbeat. The store returns the
-     * same instances while its files are unchanged.
-     */
+    /** Caches what every heartbeat needs to know about the stored certificate, until its files change. */
     private record CertificateStatus(
             X509Certificate certificate, TrustBundle trustBundle, Instant dueAt, boolean issuedByActiveCa) {
         static CertificateStatus of(X509Certificate certificate, TrustBundle trustBundle) {
-            return new CertificateStatus(
-                    certificate,
-                    trustBundle,
-                    CertificateRenewalPolicy.dueAt(certificate),
-                    trustBundle.generationOf(certificate) == trustBundle.generationOf(trustBundle.activeCa()));
+            boolean fromActiveCa =
+                    trustBundle.generationOf(certificate) == trustBundle.generationOf(trustBundle.activeCa());
+            Instant dueAt = CertificateRenewalPolicy.dueAt(certificate);
+            return new CertificateStatus(certificate, trustBundle, dueAt, fromActiveCa);
         }
 
         @SuppressWarnings("ReferenceEquality")
@@ -121,11 +109,8 @@ public final class CertificateRenewer {
                 stored = renew(stored);
                 trustBundle = store.trustBundle();
             } catch (ControlException | CryptoException e) {
-                LOGGER.log(
-                        Level.WARNING,
-                        "Failed to renew the certificate, which expires at {0}; retrying: {1}",
-                        stored.getNotAfter().toInstant(),
-                        e.getMessage());
+                String message = "Failed to renew the certificate, which expires at {0}; retrying: {1}";
+                LOGGER.log(Level.WARNING, message, stored.getNotAfter().toInstant(), e.getMessage());
             }
         }
         boolean changed = !stored.equals(activeCertificate);
@@ -145,53 +130,40 @@ public final class CertificateRenewer {
         return generation;
     }
 
-    /**
-     * Returns whether it is time to replace the certificate with one from the active CA after a CA rotation. Nodes
-     * switch at staggered times.
-     */
+    /** Returns whether it is this node's turn to get a certificate from the new CA after a CA rotation. */
     private boolean isCaSwitchDue(Instant now) {
         if (status.issuedByActiveCa()) {
             caSwitchTime = null;
             return false;
         }
-        Instant switchTime =
-                caSwitchTime == null ? CertificateRenewalPolicy.reissueAt(status.certificate(), now) : caSwitchTime;
-        caSwitchTime = switchTime;
-        return !now.isBefore(switchTime);
+        if (caSwitchTime == null) {
+            caSwitchTime = CertificateRenewalPolicy.reissueAt(status.certificate(), now);
+        }
+        return !now.isBefore(caSwitchTime);
     }
 
-    /**
-     * Returns the retry delay: 1% of the certificate's lifetime, capped at one minute. This allows at least about 30
-     * attempts before expiry.
-     */
+    /** Returns 1% of the certificate's lifetime, at most one minute, which allows about 30 attempts or more. */
     private static Duration retryDelay(X509Certificate certificate) {
-        Duration delay = Duration.between(
-                        certificate.getNotBefore().toInstant(),
-                        certificate.getNotAfter().toInstant())
-                .dividedBy(100);
-        return delay.compareTo(MAX_RETRY_DELAY) < 0 ? delay : MAX_RETRY_DELAY;
+        Instant start = certificate.getNotBefore().toInstant();
+        Duration lifetime = Duration.between(start, certificate.getNotAfter().toInstant());
+        return ReconcileScheduler.min(lifetime.dividedBy(100), MAX_RETRY_DELAY);
     }
 
     private X509Certificate renew(X509Certificate stored) throws IOException {
         KeyPair key = new KeyPair(stored.getPublicKey(), store.tlsKey());
-        CertificateResponse response = client.call(
-                "POST",
-                "/v1/nodes/" + identity.node() + "/certificate",
-                new CertificateRequest(Certificates.createCsr(key)),
-                CertificateResponse.class);
+        var request = new CertificateRequest(Certificates.createCsr(key));
+        String path = "/v1/nodes/" + identity.node() + "/certificate";
+        CertificateResponse response = client.call("POST", path, request, CertificateResponse.class);
         X509Certificate renewed = Certificates.decode(response.certificate());
         TrustBundle trustBundle = store.trustBundle().update(response.authorities(), clock.instant());
         validate(renewed, stored, trustBundle);
         store.saveTrustBundleIfNewer(trustBundle);
         store.saveCertificate(Certificates.encode(renewed));
-        LOGGER.log(
-                Level.INFO,
-                "Renewed the certificate; it is valid until {0}",
-                renewed.getNotAfter().toInstant());
+        Instant expiry = renewed.getNotAfter().toInstant();
+        LOGGER.log(Level.INFO, "Renewed the certificate; it is valid until {0}", expiry);
         return renewed;
     }
 
-    /** Validates a new certificate before it replaces a working one. */
     private void validate(X509Certificate renewed, X509Certificate stored, TrustBundle trustBundle) {
         NodeIdentity expected = new NodeIdentity(identity.cluster(), identity.role(), identity.node());
         try {
@@ -201,11 +173,9 @@ public final class CertificateRenewer {
             throw new ControlException(403, "untrusted", "manager returned an invalid certificate", e);
         }
         if (!renewed.getPublicKey().equals(stored.getPublicKey())) {
-            throw new ControlException(
-                    403,
-                    "untrusted",
-                    "cannot use the renewed node certificate: manager returned"
-                            + " a certificate for a different key than this node's");
+            String message = "cannot use the renewed node certificate: manager returned"
+                    + " a certificate for a different key than this node's";
+            throw new ControlException(403, "untrusted", message);
         }
     }
 }

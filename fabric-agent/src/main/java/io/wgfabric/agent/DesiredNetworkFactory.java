@@ -19,6 +19,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
+import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.GatewaySettings;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
@@ -43,14 +44,11 @@ final class DesiredNetworkFactory {
     private DesiredNetworkFactory() {}
 
     /**
-     * The local inputs to the desired state, in addition to the netmap and the node's keys.
+     * What this host knows beyond the netmap that affects its WireGuard configuration.
      *
-     * @param paths the path to every other node
      * @param hub see {@link PathSelector#hub}
-     * @param mtu the interface MTU
      * @param attached the subnets directly attached to other interfaces, which are never routed through a peer
-     * @param exit the exit node, or null for none
-     * @param psk looks up a pair's PSK, and returns null if it is unknown
+     * @param psk looks up the PSK that two nodes share, or null if it is unknown
      */
     record LocalContext(
             Map<NodeId, PeerPath> paths,
@@ -70,27 +68,14 @@ final class DesiredNetworkFactory {
         return of(netmap, self, keys, List.of());
     }
 
-    /**
-     * Returns the desired interface state at startup, given the subnets attached to this host.
-     *
-     * @param attached see {@link LocalContext}
-     */
     static DesiredNetwork of(Netmap netmap, Member self, WireGuardKeys keys, Collection<Prefix> attached) {
         ActualNetwork absent = new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
         PathSelector paths = new PathSelector();
         Map<NodeId, PeerPath> initialPaths = paths.select(netmap, self, absent, node -> PingResult.NONE, Instant.EPOCH);
-        return of(
-                netmap,
-                self,
-                keys,
-                new LocalContext(initialPaths, paths.hub(), netmap.mtu(), attached, null, pair -> null));
+        var context = new LocalContext(initialPaths, paths.hub(), netmap.mtu(), attached, null, pair -> null);
+        return of(netmap, self, keys, context);
     }
 
-    /**
-     * Returns the desired state of the interfaces.
-     *
-     * @param self this node's entry in the netmap
-     */
     static DesiredNetwork of(Netmap netmap, Member self, WireGuardKeys keys, LocalContext context) {
         boolean spare = preparesSpare(self) || netmap.members().stream().anyMatch(Member::usesSpare);
         Map<NodeId, Set<Prefix>> allowedIps = allowedIpsByPeer(netmap, self, context);
@@ -163,8 +148,8 @@ final class DesiredNetworkFactory {
     }
 
     /**
-     * Returns the subnet routes that are reached through a node. The default route is included only for the selected
-     * exit node, and only on a direct path, because a relay has its own default route.
+     * Returns the subnet routes that are reached through a node. Only the selected exit node gets the default route,
+     * and only on a direct path, because a relay has its own.
      */
     private static List<Prefix> routesVia(Member member, PeerPath path, LocalContext context) {
         boolean useAsExit = member.id().equals(context.exit()) && path instanceof PeerPath.Direct;
@@ -173,25 +158,25 @@ final class DesiredNetworkFactory {
                 .toList();
     }
 
-    /**
-     * Returns the subnet routes that a spoke reaches through its hub. They belong to nodes that are not in the spoke's
-     * netmap, and exclude the spoke's own subnets.
-     */
+    /** Returns the subnet routes of other spokes, which a spoke reaches through its hub. */
     private static List<Prefix> routesViaHub(Netmap netmap, Member self, LocalContext context) {
         return netmap.routesViaHubs().stream()
                 .filter(route -> !routes(self).contains(route) && !context.isAttached(route))
                 .toList();
     }
 
-    /** Returns the forwarding configuration of this node, for relaying and for its subnet routes. */
     static ForwardingConfigurator.Config forwarding(Netmap netmap, Member self) {
         boolean relays = PathSelector.canRelay(self) || self.isGateway();
-        List<Prefix> relayedRoutes = netmap.members().stream()
-                .filter(member -> relays && !member.id().equals(self.id()))
+        List<Prefix> relayedRoutes = relays ? subnetsOfOthers(netmap, self) : List.of();
+        return new ForwardingConfigurator.Config(relays, netmap.pools(), routes(self), relayedRoutes);
+    }
+
+    private static List<Prefix> subnetsOfOthers(Netmap netmap, Member self) {
+        return netmap.members().stream()
+                .filter(member -> !member.id().equals(self.id()))
                 .flatMap(member -> routes(member).stream())
                 .filter(network -> network.length() > 0)
                 .toList();
-        return new ForwardingConfigurator.Config(relays, netmap.pools(), routes(self), relayedRoutes);
     }
 
     /** Returns the inbound traffic that the access policy allows to this node, or null if all traffic is allowed. */
@@ -202,11 +187,7 @@ final class DesiredNetworkFactory {
         }
         List<Prefix> transit = new ArrayList<>(netmap.pools());
         transit.addAll(netmap.routesViaHubs());
-        netmap.members().stream()
-                .filter(member -> !member.id().equals(self.id()))
-                .flatMap(member -> routes(member).stream())
-                .filter(network -> network.length() > 0)
-                .forEach(transit::add);
+        transit.addAll(subnetsOfOthers(netmap, self));
         List<Prefix> subnets = new ArrayList<>(routes(self));
         subnets.removeIf(network -> network.length() == 0);
         GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
@@ -224,7 +205,6 @@ final class DesiredNetworkFactory {
                 belongsToTenant(self) && !self.isHub() ? hubsAndManagers(netmap) : null);
     }
 
-    /** Returns whether the node belongs to a tenant. Such a node does not even reply to pings from another tenant. */
     private static boolean belongsToTenant(Member self) {
         return self.tags() != null && self.tags().stream().anyMatch(tag -> tag.startsWith(TenantHandler.TAG_PREFIX));
     }
@@ -237,7 +217,6 @@ final class DesiredNetworkFactory {
                 .toList();
     }
 
-    /** Returns whether the node advertises a default route. */
     static boolean isExitNode(Member member) {
         return routes(member).stream().anyMatch(network -> network.length() == 0);
     }
@@ -246,11 +225,9 @@ final class DesiredNetworkFactory {
         return member.routes() == null ? List.of() : member.routes();
     }
 
-    /**
-     * Returns the private key and listen port of the main or spare WireGuard interface. The phase that installs a new
-     * key starts once all online nodes have left the slot; offline nodes catch up later.
-     */
+    /** Returns the private key and listen port of the main or spare WireGuard interface. */
     private static InterfaceKey slotKey(Member self, WireGuardKeys keys, InterfaceSlot slot) {
+        // The phase that installs a new key starts once all online nodes have left the interface.
         KeyRotation.Phase switchPhase =
                 slot == InterfaceSlot.MAIN ? KeyRotation.Phase.MOVE_BACK : KeyRotation.Phase.REKEY_SPARE;
         return new InterfaceKey(key(self, keys, slot), self.endpoints().port(slot), phase(self) == switchPhase);
@@ -280,13 +257,11 @@ final class DesiredNetworkFactory {
         return self.rotation() == null ? null : self.rotation().phase();
     }
 
-    /**
-     * Returns whether the netmap lists a key that this node does not have, with no rotation in progress to replace it.
-     */
+    /** Returns whether the netmap lists a key for this node that it does not have and no rotation will replace. */
     static boolean isMissingKeys(Member self, WireGuardKeys keys) {
+        Set<PublicKey> held = keys.allPublic();
         return self.rotation() == null
-                && !keys.allPublic()
-                        .containsAll(Set.of(self.keys().main(), self.keys().spare()));
+                && !held.containsAll(Set.of(self.keys().main(), self.keys().spare()));
     }
 
     /**
@@ -298,10 +273,7 @@ final class DesiredNetworkFactory {
         return phase == KeyRotation.Phase.REKEY_SPARE || phase == KeyRotation.Phase.READY;
     }
 
-    /**
-     * Returns the PSK shared with a peer on the main or spare interface, or null if it is not known yet. An unpublished
-     * key has no generation yet and therefore no PSK.
-     */
+    /** Returns the PSK shared with a peer, or null if it is not fetched yet or this node's key is unpublished. */
     private static @Nullable PresharedKey psk(
             Member self,
             Member member,

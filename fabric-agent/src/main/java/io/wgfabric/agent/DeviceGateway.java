@@ -1,5 +1,7 @@
 package io.wgfabric.agent;
 
+import static java.util.stream.Collectors.toMap;
+
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.system.NetworkConfigException;
 import io.wgfabric.agent.underlay.LocalNetworkMonitor;
@@ -29,7 +31,7 @@ import io.wgfabric.core.wire.DeviceMessages.DeviceKey;
 import io.wgfabric.core.wire.DeviceMessages.GatewayKeys;
 import io.wgfabric.core.wire.DeviceTunnelReport;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.HeartbeatResponse;
+import io.wgfabric.core.wire.HeartbeatResponse.DeviceEndpoint;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -45,7 +47,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,7 +61,7 @@ final class DeviceGateway {
     /** The time that a device's handshake may take to be reported to the managers. */
     private static final Duration REPORT_LAG = Duration.ofSeconds(5);
 
-    /** The last reported handshake of a device and the sequence number of that report. */
+    /** A device's last handshake that was reported to the managers, and the position of that report. */
     private record LastReport(@Nullable Instant handshake, long sequence) {}
 
     private final NodeDirectory directory;
@@ -76,10 +77,7 @@ final class DeviceGateway {
     private @Nullable WireGuardBackend tunnel;
     private String lastError = "";
 
-    /**
-     * The last report sent to the managers for each device. This field and the next are confined to the reporter
-     * thread.
-     */
+    // This field and the next are confined to the reporter thread.
     private final Map<NodeId, LastReport> lastReports = new HashMap<>();
 
     private long sequence;
@@ -92,10 +90,8 @@ final class DeviceGateway {
             // The stored keys let a gateway start while no manager is reachable.
             keys = directory.read(NodeFile.GATEWAY_KEYS, GatewayKeys.class);
         } catch (IOException e) {
-            LOGGER.log(
-                    Level.DEBUG,
-                    "Cannot read the stored keys of the device gateway; a manager must provide them: {0}",
-                    e.getMessage());
+            String message = "Cannot read the stored keys of the device gateway; a manager must provide them: {0}";
+            LOGGER.log(Level.DEBUG, message, e.getMessage());
         }
     }
 
@@ -103,10 +99,7 @@ final class DeviceGateway {
         void run() throws IOException;
     }
 
-    /**
-     * Runs a gateway operation and logs any failure instead of throwing it, so that the mesh is not disrupted. A
-     * repeated failure is logged at debug level.
-     */
+    /** Logs a failure instead of throwing it, so that a broken gateway does not disrupt the mesh. */
     private void runLoggingErrors(IoAction action) {
         try {
             action.run();
@@ -117,10 +110,7 @@ final class DeviceGateway {
         }
     }
 
-    /**
-     * Removes the WireGuard peer entries of devices that the netmap no longer allows. This happens before the packet
-     * filter drops their rules. Also removes the entry of a device that is about to be dialed, so that it is recreated.
-     */
+    /** Removes the WireGuard entries of devices that are no longer allowed, or to which a new handshake is due. */
     void removeStalePeers(Netmap netmap, Member self) {
         GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
         GatewayKeys currentKeys = keys;
@@ -175,10 +165,9 @@ final class DeviceGateway {
             }
             DesiredNetwork desired = networks.restrictToSupported(desired(netmap, self, gateways, currentKeys, mtu));
             missingKeys = desired.peers().size() < netmap.devices().size() || currentKeys.port() != gateways.port();
-            ActualNetwork actual = tunnel(currentKeys).read();
-            tunnel(currentKeys)
-                    .apply(Reconciler.reconcile(desired, actual, clock.instant())
-                            .changes());
+            WireGuardBackend backend = tunnel(currentKeys);
+            ActualNetwork actual = backend.read();
+            backend.apply(Reconciler.reconcile(desired, actual, clock.instant()).changes());
             Map<NodeId, ActualPeer> connected = new HashMap<>();
             for (Member device : netmap.devices()) {
                 ActualPeer entry = actual.main().peers().get(device.keys().main());
@@ -282,24 +271,17 @@ final class DeviceGateway {
         keysListener.run();
     }
 
-    /** Sets the listener that runs when keys arrive from a manager. */
     void onKeys(Runnable listener) {
         keysListener = listener;
     }
 
     /** Sets the devices with which this gateway initiates a handshake. Thread-safe. */
-    void setDialTargets(List<HeartbeatResponse.DeviceEndpoint> devices) {
+    void setDialTargets(List<DeviceEndpoint> devices) {
         dialTargets = devices.stream()
-                .collect(Collectors.toMap(
-                        HeartbeatResponse.DeviceEndpoint::device,
-                        HeartbeatResponse.DeviceEndpoint::endpoint,
-                        (first, second) -> first));
+                .collect(toMap(DeviceEndpoint::device, DeviceEndpoint::endpoint, (first, second) -> first));
     }
 
-    /**
-     * Returns the device reports for the next heartbeat: new handshakes first, then the least recently reported. Called
-     * on the reporter thread.
-     */
+    /** Lists devices for the next heartbeat, new handshakes first. Called on the reporter thread. */
     List<DeviceTunnelReport> report() {
         Map<NodeId, ActualPeer> connected = connectedDevices;
         lastReports.entrySet().removeIf(device -> {

@@ -40,7 +40,7 @@ final class EndpointPublisher {
     /** The heartbeat interval while this node's endpoints are still being discovered. */
     static final Duration DISCOVERY_INTERVAL = Duration.ofMillis(500);
 
-    /** How long after startup a node uses the discovery interval if no manager has observed its endpoint. */
+    /** How long after startup a node sends fast heartbeats while it waits to learn its public endpoint. */
     private static final Duration STARTUP_PERIOD = Duration.ofSeconds(10);
 
     private final IdentityStore.Identity identity;
@@ -77,7 +77,7 @@ final class EndpointPublisher {
         addresses = null;
     }
 
-    /** Rereads the attached subnets if they are due or the addresses are unknown, and resolves the managers' names. */
+    /** Rereads this host's attached subnets if necessary, and resolves the managers' host names. */
     void refreshUnderlay(@Nullable Netmap netmap, boolean subnetsDue, boolean leakCheckDue) {
         if (netmap != null && (addresses == null || subnetsDue)) {
             addresses = null;
@@ -123,11 +123,8 @@ final class EndpointPublisher {
 
     private void send(NodeEndpoints endpoints) {
         try {
-            client.call(
-                    "PUT",
-                    "/v1/nodes/" + identity.node() + "/reach",
-                    new ApiRequests.UpdateEndpointsRequest(endpoints, null),
-                    Void.class);
+            var request = new ApiRequests.UpdateEndpointsRequest(endpoints, null);
+            client.call("PUT", "/v1/nodes/" + identity.node() + "/reach", request, Void.class);
         } catch (ControlException e) {
             // This can happen, for example, while some managers cannot parse the request yet.
             boolean warn = e.is(ProblemType.NODE_IN_TWO_PLACES)
@@ -135,17 +132,14 @@ final class EndpointPublisher {
             if (warn && cloneWarningBackoff == null) {
                 cloneWarningBackoff = new LogBackoff(clock.nanoTime());
             }
-            LOGGER.log(
-                    warn ? Level.WARNING : Level.DEBUG,
-                    "Failed to report the endpoints of this node: {0}",
-                    e.getMessage());
+            Level level = warn ? Level.WARNING : Level.DEBUG;
+            LOGGER.log(level, "Failed to report the endpoints of this node: {0}", e.getMessage());
         }
     }
 
     /**
-     * Detects a NAT with a STUN request to a manager, which needs no tunnel, so that this node knows to initiate
-     * handshakes. WireGuard's port cannot be shared, so the result assumes that the NAT preserves port numbers, as most
-     * do.
+     * Asks a manager over STUN whether this node is behind a NAT, which works before any tunnel exists. WireGuard's
+     * port cannot be shared, so the result assumes that the NAT preserves port numbers, as most do.
      */
     private void queryStun(String manager) {
         InetSocketAddress server =

@@ -20,7 +20,6 @@ public final class ExitNodeSelector {
     /**
      * Uses a node as this host's default route. The setting persists across restarts.
      *
-     * @param nameOrId the name or ID of the exit node
      * @throws IOException if the node is not an exit node or this node cannot use it
      */
     public static Member select(NodeStore store, String nameOrId) throws IOException {
@@ -72,17 +71,13 @@ public final class ExitNodeSelector {
             // A missing netmap must not leave the host without internet access. A running agent restores the overlay's
             // rules.
             if (interfaceName != null) {
-                WireGuardBackendFactory.open(
-                                interfaceName, store.keyStore().keys().allPublic())
+                WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys())
                         .applyRouting(RouteConfig.empty(Set.of(identity.mainPort(), identity.sparePort())));
             }
         }
     }
 
-    /**
-     * Applies the exit node selection to this host, whether or not the agent is running. A running agent detects the
-     * change and configures the exit node's peer entry.
-     */
+    /** Updates the host's routing for the selected exit node. A running agent then configures the WireGuard peer. */
     private static void apply(NodeStore store, IdentityStore.Identity identity) throws IOException {
         String interfaceName = identity.interfaceName();
         if (interfaceName == null) {
@@ -99,7 +94,7 @@ public final class ExitNodeSelector {
         routing.loadExitNode(self);
         DesiredNetwork desired = networks.restrictToSupported(
                 DesiredNetworkFactory.of(netmap, self, store.keyStore().keys(), networks.attached()));
-        WireGuardBackendFactory.open(interfaceName, store.keyStore().keys().allPublic())
+        WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys())
                 .applyRouting(routing.create(netmap, self, desired, networks.physicalNetworks(), netmap.managerApis()));
     }
 }

@@ -37,10 +37,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
     private final PacketFilter filter;
     private final DnsConfigurator dns;
 
-    /**
-     * The third-party firewall exceptions for a node that is not a gateway. Only a gateway gets an exception for the
-     * device interface.
-     */
+    /** The exceptions in third-party firewalls for the mesh interfaces. A gateway also needs its device interface. */
     private final FirewallExceptions meshExceptions;
 
     private final FirewallExceptions gatewayExceptions;
@@ -115,10 +112,7 @@ final class HostConfigurator implements ReconcileLoop.Host {
         dns.release();
     }
 
-    /**
-     * Returns the traffic that the access policy allows, or null for all traffic. Returns the same instance while the
-     * netmap is unchanged.
-     */
+    /** Returns the traffic that the access policy allows, or null for all traffic. Cached per netmap. */
     @SuppressWarnings("ReferenceEquality")
     private PacketFilter.@Nullable Config filterScope(Netmap netmap, Netmap.Member self) {
         if (filterNetmap != netmap) {
@@ -126,22 +120,14 @@ final class HostConfigurator implements ReconcileLoop.Host {
             filterScope = DesiredNetworkFactory.filterScope(netmap, self);
             if (!Objects.equals(netmap.rules(), rules)) {
                 rules = netmap.rules();
-                LOGGER.log(
-                        Level.INFO,
-                        "Netmap revision {0} has "
-                                + (rules == null
-                                        ? "no access policy"
-                                        : "an access policy with " + rules.size() + " rules"),
-                        netmap.revision());
+                String policy = rules == null ? "no access policy" : "an access policy with " + rules.size() + " rules";
+                LOGGER.log(Level.INFO, "Netmap revision {0} has " + policy, netmap.revision());
             }
         }
         return filterScope;
     }
 
-    /**
-     * Restricts forwarding to the routes that the local administrator advertises, so that a compromised manager cannot
-     * widen it.
-     */
+    /** Restricts forwarding to locally advertised routes, so that a compromised manager cannot widen it. */
     private ForwardingConfigurator.Config restrictToAdvertised(ForwardingConfigurator.Config requested)
             throws IOException {
         List<Prefix> advertised = new ArrayList<>(settings.advertisedRoutes());
@@ -150,13 +136,12 @@ final class HostConfigurator implements ReconcileLoop.Host {
         }
         ForwardingConfigurator.Config allowed = requested.restrictTo(advertised);
         if (!allowed.equals(requested) && !requested.equals(lastRestricted)) {
+            boolean relayingDenied = requested.relays() && !allowed.relays();
+            String target = relayingDenied ? "between other nodes" : "to " + requested.localSubnets();
             LOGGER.log(
                     Level.WARNING,
-                    "Managers requested forwarding "
-                            + (requested.relays() && !allowed.relays()
-                                    ? "between other nodes"
-                                    : "to " + requested.localSubnets())
-                            + ", but this host advertises only " + settings.advertisedRoutes()
+                    "Managers requested forwarding " + target + ", but this host advertises only "
+                            + settings.advertisedRoutes()
                             + " and forwards nothing else. To allow the request, use 'fabric"
                             + " peer advertise-routes' to advertise more routes");
         }

@@ -27,11 +27,6 @@ public final class HostSettingsStore {
         this.directory = directory;
     }
 
-    /**
-     * The exit node that this host uses.
-     *
-     * @param node null if the selection was cleared
-     */
     record ExitNodeSetting(@Nullable NodeId node) {}
 
     private record AdvertisedRoutes(List<Prefix> networks) {}
@@ -40,26 +35,22 @@ public final class HostSettingsStore {
 
     private record DnsSetting(boolean on) {}
 
-    /**
-     * The address families for which the agent has enabled host-wide IP forwarding.
-     *
-     * @param boot the boot ID at the time of the change, which the kernel does not keep across reboots
-     */
+    /** The address families for which the agent has enabled IP forwarding during the boot with the given ID. */
     private record ForwardingState(String boot, Set<String> families) {}
 
-    /** Returns the exit node setting, or empty if it was never set. */
     Optional<ExitNodeSetting> exitNode() throws IOException {
         return directory.readIfExists(NodeFile.EXIT_NODE, ExitNodeSetting.class);
+    }
+
+    @Nullable NodeId selectedExitNode() throws IOException {
+        return exitNode().map(ExitNodeSetting::node).orElse(null);
     }
 
     void saveExitNode(ExitNodeSetting exit) throws IOException {
         directory.write(NodeFile.EXIT_NODE, exit);
     }
 
-    /**
-     * Returns the subnet routes that the local administrator advertises. The agent forwards to no other subnet,
-     * regardless of the netmap.
-     */
+    /** Returns the only subnets to which the agent may forward, regardless of the netmap. */
     List<Prefix> advertisedRoutes() throws IOException {
         return directory
                 .readIfExists(NodeFile.ADVERTISED_ROUTES, AdvertisedRoutes.class)
@@ -67,7 +58,6 @@ public final class HostSettingsStore {
                 .orElse(List.of());
     }
 
-    /** Replaces the advertised subnet routes. */
     public void saveAdvertisedRoutes(List<Prefix> routes) throws IOException {
         directory.write(NodeFile.ADVERTISED_ROUTES, new AdvertisedRoutes(List.copyOf(routes)));
     }
@@ -93,18 +83,13 @@ public final class HostSettingsStore {
         return version;
     }
 
-    /** Returns the reason why this node is quarantined, or empty if it is not. */
     Optional<String> quarantineReason() throws IOException {
         return directory
                 .readIfExists(NodeFile.QUARANTINE, QuarantineState.class)
                 .map(QuarantineState::why);
     }
 
-    /**
-     * Stores the reason why this node is quarantined.
-     *
-     * @param reason null once the quarantine has ended
-     */
+    /** Stores why this node is quarantined, or deletes the record if the reason is null. */
     void saveQuarantineReason(@Nullable String reason) throws IOException {
         if (reason == null) {
             directory.delete(NodeFile.QUARANTINE);
@@ -113,10 +98,6 @@ public final class HostSettingsStore {
         }
     }
 
-    /**
-     * Returns the persistent record of the forwarding that the agent enabled; see
-     * {@link ForwardingConfigurator.StateStore}.
-     */
     ForwardingConfigurator.StateStore forwarding() {
         return new ForwardingConfigurator.StateStore() {
             @Override

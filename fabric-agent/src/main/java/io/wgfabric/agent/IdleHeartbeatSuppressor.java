@@ -6,9 +6,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts a node's heartbeats and suppresses redundant ones while the node is idle. As long as the open watch stream
- * proves liveness, the node sends a heartbeat only when its status changes, and once every
- * {@link NodePresenceTracker#IDLE_HEARTBEAT_INTERVAL}. Not thread-safe.
+ * Skips redundant heartbeats while a node is idle. As long as the open netmap stream proves liveness, the node sends
+ * one only when its status changes, and every {@link NodePresenceTracker#IDLE_HEARTBEAT_INTERVAL}. Not thread-safe.
  */
 final class IdleHeartbeatSuppressor {
     private static final long IDLE_PERIOD =
@@ -17,7 +16,6 @@ final class IdleHeartbeatSuppressor {
     /** The number of heartbeats so far, including skipped ones. */
     private int count;
 
-    /** The number of heartbeats skipped since the last one was sent. */
     private int skipped;
 
     /** The status sent in the last heartbeat, or null if the manager did not allow skipping heartbeats. */
@@ -43,12 +41,12 @@ final class IdleHeartbeatSuppressor {
         return true;
     }
 
-    /** Returns whether a cycle of {@code period} heartbeats starts at this heartbeat or one just skipped. */
+    /** Returns whether a task that runs on the first of every {@code period} heartbeats is due or was skipped. */
     boolean isPeriodStart(int period) {
         return count % period <= skipped;
     }
 
-    /** Returns whether a cycle of {@code period} heartbeats ends at this heartbeat or one just skipped. */
+    /** Returns whether a task that runs on the last of every {@code period} heartbeats is due or was skipped. */
     boolean isPeriodEnd(int period) {
         return (count + 1) % period <= skipped;
     }

@@ -17,10 +17,7 @@ import java.util.stream.Stream;
 
 /** A snapshot of the node's WireGuard interfaces, together with the netmap in use at the time. */
 record InterfaceSnapshot(Netmap netmap, ActualNetwork actual, Instant takenAt) {
-    /**
-     * The maximum age at which a snapshot may still be used to look up a peer's endpoint. A manager reports that
-     * endpoint to the peer.
-     */
+    /** How long an observed peer endpoint is trusted before the interface is read again. */
     private static final Duration MAX_AGE = Duration.ofSeconds(2);
 
     /** Returns a peer's endpoint on the main interface, if it has a live session. */

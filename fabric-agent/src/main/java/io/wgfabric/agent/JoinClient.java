@@ -10,6 +10,7 @@ import io.wgfabric.agent.underlay.HostNetworks;
 import io.wgfabric.agent.underlay.UnderlayAddresses;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
@@ -53,7 +54,7 @@ public final class JoinClient {
      * The options for joining a cluster.
      *
      * @param interfaceName the main WireGuard interface, or null for a manager that is not part of the mesh
-     * @param sparePort the UDP port of the spare interface
+     * @param sparePort the UDP port of the standby interface used during key rotation
      * @param advertise the address at which other nodes reach this node, or null to detect it
      * @param services the service addresses of a joining manager, or null for a peer
      * @param managers {@code HOST:PORT} of managers to try before those in the token
@@ -134,12 +135,8 @@ public final class JoinClient {
             recordedId = NodeAdmission.deriveRequestId(
                     request, store.pendingTlsKeys().getPublic());
             JoinResponse response = requestJoin(store, options, token, request, onWait);
-            LOGGER.log(
-                    Level.INFO,
-                    "Joined the cluster as {0} ({1}), request ID {2}",
-                    options.name(),
-                    response.node().id(),
-                    recordedId);
+            NodeId id = response.node().id();
+            LOGGER.log(Level.INFO, "Joined the cluster as {0} ({1}), request ID {2}", options.name(), id, recordedId);
             return response;
         } catch (ControlException e) {
             // Without a response the node may have been admitted. Keep the files so that rerunning the command resumes
@@ -166,19 +163,14 @@ public final class JoinClient {
         }
     }
 
-    /**
-     * Fails if an overlay address pool in the join token overlaps a subnet attached to this host. The running agent
-     * warns about pools added after the token was issued.
-     */
+    /** Fails if an overlay address pool in the join token overlaps a subnet attached to this host. */
     private static void requireNoOverlap(
             JoinToken token, List<HostNetworks.AttachedAddress> attached, Set<String> overlayInterfaces) {
         List<HostNetworks.PoolOverlap> overlaps = HostNetworks.overlaps(token.pools(), attached, overlayInterfaces);
         if (!overlaps.isEmpty()) {
-            throw new ControlException(
-                    409,
-                    "pool-overlap",
-                    overlaps.get(0).text() + "; remove that subnet from this host, or choose another"
-                            + " --pool for the cluster (the token was not used)");
+            String advice = "; remove that subnet from this host, or choose another"
+                    + " --pool for the cluster (the token was not used)";
+            throw new ControlException(409, "pool-overlap", overlaps.get(0).text() + advice);
         }
     }
 
@@ -190,17 +182,14 @@ public final class JoinClient {
             throw new ControlException(400, Reason.TOKEN_MALFORMED.slug(), String.valueOf(e.getMessage()), e);
         }
         if (token.managers().isEmpty()) {
-            throw new ControlException(
-                    400,
-                    Reason.TOKEN_MALFORMED.slug(),
-                    "token contains no manager address; it can be used only by the application that created it");
+            String message =
+                    "token contains no manager address; it can be used only by the application that created it";
+            throw new ControlException(400, Reason.TOKEN_MALFORMED.slug(), message);
         }
         if (token.role() != options.role()) {
             String command = token.role() == Role.MGMT ? "fabric server join" : "fabric peer join";
-            throw new ControlException(
-                    403,
-                    Reason.TOKEN_WRONG_ROLE.slug(),
-                    "token is for role " + token.role().text() + "; use it with '" + command + "'");
+            String message = "token is for role " + token.role().text() + "; use it with '" + command + "'";
+            throw new ControlException(403, Reason.TOKEN_WRONG_ROLE.slug(), message);
         }
         return token;
     }
@@ -216,52 +205,40 @@ public final class JoinClient {
         ControlClient client = new ControlClient(TlsContexts.context(trust), managers, null);
         KeyPair tls = store.pendingTlsKeys();
         List<Address> addresses = UnderlayAddresses.discover(options.advertise(), managers);
-        JoinResponse response = sendWithRetry(
-                client,
-                new JoinRequest(
-                        request,
-                        options.token(),
-                        options.role(),
-                        options.name(),
-                        store.publicKeys(),
-                        new NodeEndpoints(addresses, options.mainPort(), options.sparePort()),
-                        options.services(),
-                        Certificates.createCsr(tls)),
-                onWait);
+        var endpoints = new NodeEndpoints(addresses, options.mainPort(), options.sparePort());
+        var join = new JoinRequest(
+                request,
+                options.token(),
+                options.role(),
+                options.name(),
+                store.publicKeys(),
+                endpoints,
+                options.services(),
+                Certificates.createCsr(tls));
+        JoinResponse response = sendWithRetry(client, join, onWait);
         TrustBundle trustBundle = verifyResponse(store, token, trust, response, clock);
-        store.completeJoin(
-                new IdentityStore.Identity(
-                        response.cluster(),
-                        response.node().id(),
-                        response.node().name(),
-                        options.role(),
-                        managers,
-                        options.interfaceName(),
-                        options.mainPort(),
-                        options.sparePort(),
-                        options.advertise()),
-                tls.getPrivate(),
-                response.certificate(),
-                trustBundle,
-                response.signedNetmap());
+        var identity = new IdentityStore.Identity(
+                response.cluster(),
+                response.node().id(),
+                response.node().name(),
+                options.role(),
+                managers,
+                options.interfaceName(),
+                options.mainPort(),
+                options.sparePort(),
+                options.advertise());
+        store.completeJoin(identity, tls.getPrivate(), response.certificate(), trustBundle, response.signedNetmap());
         return response;
     }
 
-    /**
-     * Sends the join request, and retries if the caller wants to wait for a manager. All attempts share one request ID,
-     * so a lost response does not consume the token twice.
-     */
+    /** Sends the join request, and retries with the same request ID if the caller wants to wait for a manager. */
     private static JoinResponse sendWithRetry(
             ControlClient client, JoinRequest request, @Nullable Consumer<String> onWait) {
         LogBackoff backoff = null;
         while (true) {
             try {
-                return client.callWithLongRetry(
-                        "POST",
-                        "/v1/join",
-                        request,
-                        JoinResponse.class,
-                        request.request().text());
+                String requestId = request.request().text();
+                return client.callWithLongRetry("POST", "/v1/join", request, JoinResponse.class, requestId);
             } catch (ControlException e) {
                 if (onWait == null || !e.isTransient()) {
                     throw e;
@@ -276,10 +253,7 @@ public final class JoinClient {
         }
     }
 
-    /**
-     * Verifies the join response against the CA pin and returns the trust bundle. The TLS handshake has already checked
-     * the server against that pin.
-     */
+    /** Verifies the join response against the CA that the token pins, and returns the CAs to trust from now on. */
     private static TrustBundle verifyResponse(
             NodeStore store, JoinToken token, PinnedTrustManager trust, JoinResponse response, InstantSource clock) {
         X509Certificate pinned = trust.pinnedCa();
@@ -288,10 +262,9 @@ public final class JoinClient {
         }
         SignedNetmap netmap = response.signedNetmap();
         if (netmap == null && !response.node().isPending()) {
-            throw new ControlException(
-                    403,
-                    "untrusted",
-                    "join response contains no netmap (the node's network configuration), so this node cannot start");
+            String message =
+                    "join response contains no netmap (the node's network configuration), so this node cannot start";
+            throw new ControlException(403, "untrusted", message);
         }
         try {
             TrustBundle trustBundle = TrustBundle.of(pinned).update(response.authorities(), clock.instant());
@@ -310,10 +283,7 @@ public final class JoinClient {
         }
     }
 
-    /**
-     * Returns the SHA-256 hash of a join token in hex. It identifies a retry with the same token, so that the token
-     * itself is never stored.
-     */
+    /** Hashes a join token, so that a retry can be recognized without storing the token itself. */
     private static String sha256(String text) {
         return Bytes.sha256(text.getBytes(StandardCharsets.UTF_8)).hex();
     }

@@ -57,8 +57,8 @@ final class KeyRotator {
     }
 
     /**
-     * Publishes the next key of the rotating slot, unless a request is in flight. Never blocks. Call it on every pass
-     * that has no changes to apply, which also retries a failed request.
+     * Sends this node's new public key to a manager during a key rotation, without blocking. Call it on every pass that
+     * has no changes to apply, which also retries a failed request.
      */
     void publishNextKey(Member self, ActualNetwork actual) {
         for (InterfaceSlot slot : InterfaceSlot.values()) {
@@ -76,12 +76,9 @@ final class KeyRotator {
 
     private void sendKey(NodeId node, InterfaceSlot slot, PublicKey key) {
         try {
-            client.call(
-                    "POST",
-                    "/v1/nodes/" + node + "/keys",
-                    new ApiRequests.PublishKeyRequest(slot, key),
-                    Void.class,
-                    UUID.randomUUID().toString());
+            var request = new ApiRequests.PublishKeyRequest(slot, key);
+            String requestId = UUID.randomUUID().toString();
+            client.call("POST", "/v1/nodes/" + node + "/keys", request, Void.class, requestId);
         } catch (ControlException e) {
             LOGGER.log(Level.INFO, "Failed to publish the new WireGuard key; retrying: {0}", e.getMessage());
         } finally {
@@ -89,10 +86,7 @@ final class KeyRotator {
         }
     }
 
-    /**
-     * Requests a key rotation if the netmap lists keys that this node does not have. This happens after a restore from
-     * a backup with older keys.
-     */
+    /** Requests a key rotation if the netmap lists keys that this node does not have, as after a restore. */
     void rotateIfKeysMissing(@Nullable Member self) {
         if (self != null && DesiredNetworkFactory.isMissingKeys(self, keys)) {
             LOGGER.log(

@@ -51,8 +51,7 @@ public final class LeaveClient {
         IdentityStore.Identity identity = store.identity();
         String interfaceName = identity.interfaceName();
         if (interfaceName != null) {
-            WireGuardBackend tunnel = WireGuardBackendFactory.open(
-                    interfaceName, store.keyStore().keys().allPublic());
+            WireGuardBackend tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
             tunnel.tearDown();
             Set<Integer> ports = new DeviceGateway(store, identity, InstantSource.system()).tearDown();
             NftablesFirewall firewall = new NftablesFirewall();

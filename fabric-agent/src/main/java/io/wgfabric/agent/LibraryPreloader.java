@@ -13,18 +13,11 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.bouncycastle.math.ec.rfc8032.Ed25519;
 
-/**
- * A background thread that initializes the libraries that the agent is about to use. In a freshly started JVM, their
- * initialization takes longer than their first use. It does no work that the agent would not do anyway.
- */
+/** Initializes the TLS, signature and JSON libraries in the background, to shorten the agent's startup. */
 public final class LibraryPreloader extends Thread {
     private final boolean joining;
 
-    /**
-     * Creates the preloader thread without starting it.
-     *
-     * @param joining whether a request to a manager precedes the tunnel setup
-     */
+    /** @param joining whether a request to a manager precedes the tunnel setup */
     public LibraryPreloader(boolean joining) {
         super("fabric-preload");
         this.joining = joining;

@@ -42,10 +42,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The status of the local node, read from its data directory and interfaces. It requires neither a manager nor a
- * running agent.
+ * The status of the local node, which can be read without a manager or a running agent.
  *
- * @param revision the revision of the stored netmap
  * @param exit the exit node in use, or null if the host uses its own default route
  * @param warnings one line for each problem found on this host
  */
@@ -79,7 +77,7 @@ public record LocalNodeStatus(
     /**
      * The status of a peer as reported by the WireGuard interfaces.
      *
-     * @param plane the interface slot with the most recent session
+     * @param plane the WireGuard interface, main or spare, that carries the peer's traffic
      * @param via the relay, or null if the path is direct
      * @param endpoint the endpoint of the direct session, even if it carries no traffic; null before the first
      *     handshake if the peer is the initiator
@@ -117,8 +115,7 @@ public record LocalNodeStatus(
             throw new IOException("this node is not part of the mesh");
         }
         Netmap netmap = netmap(store, identity);
-        WireGuardBackend tunnel = WireGuardBackendFactory.open(
-                interfaceName, store.keyStore().keys().allPublic());
+        WireGuardBackend tunnel = WireGuardBackendFactory.open(interfaceName, store.wireGuardPublicKeys());
         ActualNetwork actual = tunnel.read();
         return new LocalNodeStatus(
                 identity.cluster(),
@@ -151,23 +148,16 @@ public record LocalNodeStatus(
 
     private static @Nullable ExitNodeStatus exit(NodeStore store, Netmap netmap, ActualNetwork actual)
             throws IOException {
-        NodeId node = store.hostSettings()
-                .exitNode()
-                .map(HostSettingsStore.ExitNodeSetting::node)
-                .orElse(null);
+        NodeId node = store.hostSettings().selectedExitNode();
         if (node == null) {
             return null;
         }
         Member member = netmap.member(node).orElse(null);
         ActualPeer entry = member == null ? null : find(actual.main(), member, InterfaceSlot.MAIN);
-        return new ExitNodeStatus(
-                node,
-                member == null ? null : member.name(),
-                entry == null
-                        ? List.of()
-                        : entry.allowedIps().stream()
-                                .filter(prefix -> prefix.length() == 0)
-                                .toList());
+        Set<Prefix> allowedIps = entry == null ? Set.of() : entry.allowedIps();
+        List<Prefix> defaultRoutes =
+                allowedIps.stream().filter(prefix -> prefix.length() == 0).toList();
+        return new ExitNodeStatus(node, member == null ? null : member.name(), defaultRoutes);
     }
 
     /** Returns a one-line warning if packets to other nodes bypass the overlay. */
@@ -175,27 +165,21 @@ public record LocalNodeStatus(
         return HostNetworks.findRouteLeak(netmap, self);
     }
 
-    /**
-     * Finds the firewall rules on this host that drop inbound overlay traffic, or forwarded traffic if this node
-     * forwards.
-     */
+    /** Finds the firewall rules on this host that drop overlay traffic that the node receives or forwards. */
     public static List<FirewallConflicts.Conflict> firewallConflicts(Netmap netmap, IdentityStore.Identity identity) {
         String name = identity.interfaceName();
-        boolean forwards = netmap.member(identity.node())
-                .filter(member ->
-                        !DesiredNetworkFactory.forwarding(netmap, member).isEmpty())
-                .isPresent();
-        boolean gateway =
-                netmap.member(identity.node()).filter(Member::isGateway).isPresent();
-        return name == null
-                ? List.of()
-                : FirewallConflicts.find(
-                                gateway
-                                        ? WireGuardBackendFactory.allInterfaces(name)
-                                        : WireGuardBackendFactory.interfaceNames(name))
-                        .stream()
-                        .filter(conflict -> forwards || conflict.hook() == FirewallConflicts.Hook.INPUT)
-                        .toList();
+        if (name == null) {
+            return List.of();
+        }
+        Member self = netmap.member(identity.node()).orElse(null);
+        boolean forwards =
+                self != null && !DesiredNetworkFactory.forwarding(netmap, self).isEmpty();
+        Set<String> interfaces = self != null && self.isGateway()
+                ? WireGuardBackendFactory.allInterfaces(name)
+                : WireGuardBackendFactory.interfaceNames(name);
+        return FirewallConflicts.find(interfaces).stream()
+                .filter(conflict -> forwards || conflict.hook() == FirewallConflicts.Hook.INPUT)
+                .toList();
     }
 
     public static List<String> warnings(
@@ -206,30 +190,26 @@ public record LocalNodeStatus(
                 .toList();
     }
 
-    /**
-     * Returns the node's stored netmap.
-     *
-     * @throws IOException if it is missing or cannot be verified
-     */
+    /** Returns the node's stored netmap, or throws if it is missing or cannot be verified. */
     public static Netmap netmap(NodeStore store, IdentityStore.Identity identity) throws IOException {
         SignedNetmap stored = store.netmapFile()
                 .read()
                 .orElseThrow(() -> new IOException("this node has no netmap yet; approve it with 'fabric"
                         + " node approve', or start it with 'fabric peer run'"));
         try {
-            return new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, InstantSource.system())
-                    .restore(stored)
-                    .verified()
-                    .netmap();
+            return verify(store, identity, stored);
         } catch (CryptoException e) {
             throw new IOException("cannot verify the stored netmap; run the agent to fetch a new one", e);
         }
     }
 
-    /**
-     * Pings all peers that have a session or are relayed, and returns a copy with their round-trip times. May block for
-     * several seconds.
-     */
+    static Netmap verify(NodeStore store, IdentityStore.Identity identity, SignedNetmap stored) {
+        var verifier =
+                new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, InstantSource.system());
+        return verifier.restore(stored).verified().netmap();
+    }
+
+    /** Returns a copy with the ping round-trip time of each connected peer. May block for several seconds. */
     public LocalNodeStatus withRoundTrips() {
         Instant now = Instant.now();
         ExecutorService executor = Executors.newFixedThreadPool(PING_CONCURRENCY);
@@ -271,9 +251,7 @@ public record LocalNodeStatus(
         }
     }
 
-    /**
-     * Measures the round-trip time to a peer. Skips a peer without a session, because a ping would trigger a handshake.
-     */
+    /** Measures the round-trip time to a peer, unless it has no session and a ping would trigger a handshake. */
     private static PeerStatus ping(PeerStatus peer, Instant now) {
         Instant handshake = peer.lastHandshake();
         boolean live =
@@ -311,10 +289,7 @@ public record LocalNodeStatus(
                 null);
     }
 
-    /**
-     * Returns the relay through which a node is reached, or null if the path is direct. Uses longest-prefix matching on
-     * the allowed IPs, as WireGuard does.
-     */
+    /** Returns the relay through which WireGuard's allowed IPs route a node, or null if the path is direct. */
     private static @Nullable NodeName via(Member member, Netmap netmap, ActualInterface state, InterfaceSlot slot) {
         if (member.addresses().isEmpty()) {
             return null;

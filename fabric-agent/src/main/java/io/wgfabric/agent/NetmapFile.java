@@ -21,13 +21,13 @@ import java.util.Optional;
  * unterminated last line is the result of a crash and is ignored. Thread-safe.
  */
 public final class NetmapFile {
-    /** The lower bound on the full netmap size that {@link #deltaRatio} divides by. */
+    /** The minimum size assumed for the full netmap, so that a few deltas do not force a small file's rewrite. */
     private static final long MIN_BASE_BYTES = 16 << 10;
 
     private final NodeDirectory directory;
     private Map<SignedNetmap, VerifiedNetmap> verifiedAtJoin = Map.of();
 
-    /** The length in bytes of the full netmap in the file and, below, of the file's valid prefix. 0 if unknown. */
+    // The lengths in bytes of the file's first line and of its verified part, or 0 if unknown.
     private long baseLength;
 
     private long validLength;
@@ -53,7 +53,6 @@ public final class NetmapFile {
                 new SignedNetmap(text.substring(0, end), completeLines.lines().toList()));
     }
 
-    /** Returns when the latest netmap was stored, or empty if there is none. */
     Optional<Instant> modifiedAt() throws IOException {
         try {
             return Optional.of(Files.getLastModifiedTime(directory.resolve(NodeFile.NETMAP))
@@ -63,10 +62,7 @@ public final class NetmapFile {
         }
     }
 
-    /**
-     * Stores a netmap, and its version in a separate file. The version still applies if the netmap cannot be verified
-     * later, for example because the clock is wrong.
-     */
+    /** Stores a netmap, and separately its version, which prevents a rollback even if the netmap becomes invalid. */
     synchronized void save(SignedNetmap netmap, StateVersion version) throws IOException {
         write(netmap);
         directory.write(NodeFile.LATEST_VERSION, version);
@@ -78,7 +74,7 @@ public final class NetmapFile {
         markValidPrefix(netmap);
     }
 
-    /** Records the length of the netmap file's valid prefix. The next delta overwrites anything after it. */
+    /** Records that the file starts with the given netmap. The next delta overwrites anything after it. */
     synchronized void markValidPrefix(SignedNetmap netmap) {
         baseLength = netmap.base().length() + 1L;
         validLength = serialize(netmap).length;
@@ -90,7 +86,7 @@ public final class NetmapFile {
         return text.toString().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Appends a delta after the valid prefix of the netmap file and syncs it to disk. */
+    /** Appends an incremental netmap update to the file and syncs it to disk. */
     synchronized void appendDelta(String line) throws IOException {
         if (validLength == 0) {
             throw new IOException("cannot save an incremental netmap update: no full netmap is stored on disk yet");

@@ -19,10 +19,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Receives netmaps and this node's membership status from the managers. Updated only by the watch thread; readable from
- * any thread.
- */
+/** Receives netmaps and this node's membership status from the managers. Readable from any thread. */
 final class NetmapReceiver implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(NetmapReceiver.class.getName());
 
@@ -39,11 +36,7 @@ final class NetmapReceiver implements AutoCloseable {
     private volatile boolean awaitingApproval;
     private volatile Runnable onStream = () -> {};
 
-    /**
-     * Creates a receiver for this node's netmaps.
-     *
-     * @param onChange called when the netmap changes, or the node is quarantined or removed
-     */
+    /** @param onChange called when the netmap changes, or the node is quarantined or removed */
     NetmapReceiver(
             NodeId node,
             VerifiedNetmapStore netmapStore,
@@ -58,18 +51,13 @@ final class NetmapReceiver implements AutoCloseable {
         watch = new NetmapStreamClient(client, new WatchListener());
     }
 
-    /**
-     * Loads the stored netmap from disk before the netmap update stream is opened. The managers in that netmap are
-     * tried after the preferred ones, which may be wrong or no longer exist.
-     */
+    /** Loads the stored netmap. Its managers are tried after the preferred ones, which may no longer exist. */
     void restore(SignedNetmap stored, List<String> preferredManagers) {
         try {
             NetmapVerifier.RestoreResult result = netmapStore.restore(stored);
             if (result.error() != null) {
-                LOGGER.log(
-                        Level.WARNING,
-                        "Stored netmap is corrupt; using only the part before the corruption: {0}",
-                        result.error());
+                String message = "Stored netmap is corrupt; using only the part before the corruption: {0}";
+                LOGGER.log(Level.WARNING, message, result.error());
             }
             Netmap restored = result.verified().netmap();
             netmap = restored;
@@ -96,28 +84,23 @@ final class NetmapReceiver implements AutoCloseable {
         watch.close();
     }
 
-    /** Returns the current netmap, or null if none has been received. */
     @Nullable Netmap netmap() {
         return netmap;
     }
 
-    /** Returns this node's entry in the current netmap, or null if there is none. */
     Netmap.@Nullable Member self() {
         Netmap current = netmap;
         return current == null ? null : current.member(node).orElse(null);
     }
 
-    /** Returns the last verified netmap, or null if there is none. */
     @Nullable VerifiedNetmap verified() {
         return netmapStore.current();
     }
 
-    /** Returns the number of netmaps rejected since this process started. */
     long rejectedCount() {
         return netmapStore.rejectedCount();
     }
 
-    /** Returns the number of netmap streams opened since this process started. */
     long streamCount() {
         return watch.streamCount();
     }
@@ -127,27 +110,22 @@ final class NetmapReceiver implements AutoCloseable {
         return watch.currentStream();
     }
 
-    /** Sets the listener that runs when a netmap stream opens. */
     void onStream(Runnable listener) {
         onStream = listener;
     }
 
-    /** Returns whether this node is quarantined and must keep its tunnels down. */
     boolean isQuarantined() {
         return quarantineReason != null;
     }
 
-    /** Returns the reason for the quarantine, or null if this node is not quarantined. */
     @Nullable String quarantineReason() {
         return quarantineReason;
     }
 
-    /** Returns the reason why this node was removed, or null while it is a member. */
     @Nullable String removalReason() {
         return removalReason;
     }
 
-    /** An operation that verifies and stores a netmap. */
     private interface NetmapUpdate {
         Netmap apply() throws IOException;
     }
@@ -216,13 +194,9 @@ final class NetmapReceiver implements AutoCloseable {
         @Override
         public boolean onRejected(String slug, String message, StateVersion asOf) {
             if (asOf.isBefore(netmapStore.latestVersion())) {
-                LOGGER.log(
-                        Level.INFO,
-                        "Ignoring a rejection from a stale manager: its cluster state is at"
-                                + " {0}, but this node has already seen {1}. The rejection was: {2}",
-                        asOf,
-                        netmapStore.latestVersion(),
-                        message);
+                String format = "Ignoring a rejection from a stale manager: its cluster state is at"
+                        + " {0}, but this node has already seen {1}. The rejection was: {2}";
+                LOGGER.log(Level.INFO, format, asOf, netmapStore.latestVersion(), message);
                 return false;
             }
             if (slug.equals(ProblemType.NODE_REMOVED.slug())) {

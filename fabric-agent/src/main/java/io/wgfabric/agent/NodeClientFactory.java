@@ -8,7 +8,6 @@ import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.ReloadableKeyManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.storage.IdentityStore;
 import java.io.IOException;
@@ -26,25 +25,16 @@ public final class NodeClientFactory {
         ControlClient client = of(store, identity.managers());
         try {
             SignedNetmap stored = store.netmapFile().read().orElse(SignedNetmap.of(""));
-            Netmap netmap = new NetmapVerifier(
-                            identity.cluster(), store.identityStore()::trustedCas, InstantSource.system())
-                    .restore(stored)
-                    .verified()
-                    .netmap();
+            Netmap netmap = LocalNodeStatus.verify(store, identity, stored);
             client.setManagers(netmap.managerApis());
             client.setOverlayAddresses(netmap.managerOverlayApis());
         } catch (CryptoException e) {
-            // Fall back to the managers recorded at join time.
-            return client;
+            // Keep the managers recorded at join time.
         }
         return client;
     }
 
-    /**
-     * Returns a client that connects to the given managers with the node's certificate.
-     *
-     * @param managers {@code HOST:PORT} of each manager to try
-     */
+    /** Returns a client that connects to the given managers ({@code HOST:PORT}) with the node's certificate. */
     public static ControlClient of(NodeStore store, List<String> managers) throws IOException {
         ReloadableKeyManager keyManager = keyManager(store.identityStore());
         ClusterTrustManager trust = trustManager(store.identityStore());

@@ -2,6 +2,7 @@ package io.wgfabric.agent;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.PrivateKey;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -68,17 +70,18 @@ public final class NodeStore {
         return identityStore.hasJoined();
     }
 
-    /** See {@link IdentityStore#identity}. */
     public IdentityStore.Identity identity() throws IOException {
         return identityStore.identity();
     }
 
-    /** Returns the node's WireGuard public keys. */
     public NodeKeys publicKeys() throws IOException {
         return keyStore.keys().publicKeys();
     }
 
-    /** Returns whether a join may be in progress, that is, whether its request ID is stored. */
+    Set<PublicKey> wireGuardPublicKeys() throws IOException {
+        return keyStore.keys().allPublic();
+    }
+
     boolean isJoining() {
         return directory.exists(NodeFile.PENDING_JOIN);
     }
@@ -117,12 +120,7 @@ public final class NodeStore {
         return keys.publicKeys();
     }
 
-    /**
-     * Stores the result of a successful join.
-     *
-     * @param tlsKey the certificate's private key, which is stored only in this directory
-     * @param netmap null while the node awaits approval
-     */
+    /** Stores the result of a successful join. The netmap is null while the node awaits approval. */
     public void completeJoin(
             IdentityStore.Identity identity,
             PrivateKey tlsKey,
@@ -140,7 +138,6 @@ public final class NodeStore {
         directory.delete(NodeFile.PENDING_JOIN);
     }
 
-    /** See {@link NodeDirectory#erase}. */
     public void erase() throws IOException {
         directory.erase();
     }

@@ -48,18 +48,11 @@ final class PresharedKeyCache {
     private volatile Map<PeerPair, PresharedKey> cached;
     private volatile Set<PeerPair> needed = Set.of();
     private StateVersion syncedVersion = StateVersion.NONE;
-    /**
-     * The delay before a failed PSK request is retried. This field and the next are confined to the reporter thread.
-     */
+    // This field and the next are confined to the reporter thread.
     private Duration retryDelay = NetmapStreamClient.MIN_BACKOFF;
 
     private boolean retryScheduled;
 
-    /**
-     * Creates a cache of this node's PSKs.
-     *
-     * @param onNewKeys called when new keys arrive
-     */
     PresharedKeyCache(
             NodeStore store, ControlClient client, NodeId self, ScheduledExecutorService executor, Runnable onNewKeys) {
         this.store = store.keyStore();
@@ -79,10 +72,7 @@ final class PresharedKeyCache {
         }
     }
 
-    /**
-     * Returns the identifier of the PSK that two nodes share on their main or spare interfaces. Its generation is 0 if
-     * it uses no PSK.
-     */
+    /** Identifies the PSK that two nodes share on their main or spare interfaces. Generation 0 means no PSK. */
     static PeerPair pair(Member self, Member other, InterfaceSlot slot) {
         return new PeerPair(
                 Math.min(self.keys().generation(slot), other.keys().generation(slot)),
@@ -91,7 +81,6 @@ final class PresharedKeyCache {
                 other.keys().key(slot));
     }
 
-    /** Returns the PSK for a pair of nodes, or null if it has not been fetched yet. */
     @Nullable PresharedKey get(PeerPair pair) {
         return cached.get(pair);
     }
@@ -111,10 +100,7 @@ final class PresharedKeyCache {
         }
     }
 
-    /**
-     * Returns the node pairs for which this node needs a PSK. Includes pairs that currently have no peer entry, because
-     * they may need one while no manager is reachable.
-     */
+    /** Lists the PSKs that this node may need while no manager is reachable, even for peers without a tunnel. */
     static Set<PeerPair> needed(Netmap netmap, Member self) {
         Set<PeerPair> pairs = new LinkedHashSet<>();
         for (Member other : netmap.agents()) {
@@ -122,9 +108,8 @@ final class PresharedKeyCache {
             if (other.id().equals(self.id()) || bothSpokes) {
                 continue;
             }
-            for (InterfaceSlot slot : hasPublishedSpareKey(self) || hasPublishedSpareKey(other)
-                    ? InterfaceSlot.values()
-                    : new InterfaceSlot[] {InterfaceSlot.MAIN}) {
+            boolean rotating = hasPublishedSpareKey(self) || hasPublishedSpareKey(other);
+            for (InterfaceSlot slot : rotating ? List.of(InterfaceSlot.values()) : List.of(InterfaceSlot.MAIN)) {
                 PeerPair pair = pair(self, other, slot);
                 if (pair.generation() != 0) {
                     pairs.add(pair);
@@ -134,10 +119,6 @@ final class PresharedKeyCache {
         return pairs;
     }
 
-    /**
-     * Returns whether the netmap already lists the new key of a node's spare interface during a key rotation. The PSKs
-     * are fetched between its publication and its first use.
-     */
     private static boolean hasPublishedSpareKey(Member member) {
         return member.usesSpare() || DesiredNetworkFactory.phase(member) == KeyRotation.Phase.READY;
     }

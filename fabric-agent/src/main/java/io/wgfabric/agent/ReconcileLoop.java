@@ -15,7 +15,6 @@ import io.wgfabric.agent.underlay.RoamingDetector;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.HandshakePacer;
-import io.wgfabric.agent.wireguard.NetworkChange;
 import io.wgfabric.agent.wireguard.NetworkChange.PeerChange;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.Reconciler;
@@ -48,16 +47,12 @@ import org.jspecify.annotations.Nullable;
 final class ReconcileLoop {
     private static final Logger LOGGER = System.getLogger(ReconcileLoop.class.getName());
 
-    /** The host configuration around the WireGuard interfaces. */
+    /** Configures the host's packet filter, forwarding and DNS for the WireGuard interfaces. */
     interface Host {
         /** Sets the listener that runs when the firewall changes. */
         void onChange(Runnable listener);
 
-        /**
-         * Configures the packet filter to allow only the traffic that the access policy permits.
-         *
-         * @return the reason why the policy is not fully enforced, or an empty string if it is
-         */
+        /** Enforces the access policy in the packet filter. Returns why it could not, or an empty string. */
         String applyPacketFilter(Netmap netmap, Member self);
 
         /** Prevents overlay traffic from leaving through any other interface. */
@@ -66,7 +61,7 @@ final class ReconcileLoop {
         /** @param hostInterfaces whether the interfaces exist on this host, as opposed to inside the application */
         void reconcile(Netmap netmap, Member self, boolean hostInterfaces) throws IOException;
 
-        /** Updates DNS for a netmap whose node changes affect no other host setting. */
+        /** Updates the node names in DNS, when nothing else on the host needs to change. */
         void updateNames(Netmap netmap);
 
         /** Removes all host configuration after the node has been removed from the cluster. */
@@ -76,11 +71,7 @@ final class ReconcileLoop {
         void release();
     }
 
-    /**
-     * The observed input of one pass.
-     *
-     * @param subset the peers that an incremental pass covers, or null for a full pass
-     */
+    /** The input of one reconcile pass. It covers the peers in {@code subset}, or all peers if that is null. */
     private record Pass(
             Netmap netmap, Member self, @Nullable PeerSubset subset, ActualNetwork actual, Instant now) {
         boolean isFull() {
@@ -112,7 +103,7 @@ final class ReconcileLoop {
 
     private String lastRoutingError = "";
 
-    /** The interface state without peers, or null if the last full pass changed it. */
+    /** The last observed interfaces without their peers, or null if they have been changed since. */
     private @Nullable ActualNetwork cachedLinks;
 
     private volatile @Nullable InterfaceSnapshot snapshot;
@@ -152,14 +143,14 @@ final class ReconcileLoop {
         pskCache = new PresharedKeyCache(store, client, identity.node(), reportExecutor, this::requestFullPass);
     }
 
-    /** Subscribes to the external changes that require a full pass. */
+    /** Makes changes to the host's links, firewall or gateway keys trigger a reconcile of all peers. */
     void watchForChanges() {
         tunnel.onChange(this::onLinkChange);
         host.onChange(this::onLinkChange);
         gateway.onKeys(this::requestFullPass);
     }
 
-    /** Triggers a full pass immediately. Thread-safe. */
+    /** Reconciles all peers as soon as possible. Thread-safe. */
     void requestFullPass() {
         scope.requestFullPass();
         scheduler.wake();
@@ -170,12 +161,12 @@ final class ReconcileLoop {
         scheduler.onLinkChange();
     }
 
-    /** Returns the interface state that the last full pass observed, or null before the first. Thread-safe. */
+    /** Returns the last complete observation of the interfaces, or null before the first. Thread-safe. */
     @Nullable InterfaceSnapshot snapshot() {
         return snapshot;
     }
 
-    /** Runs one pass and waits until the next one is due. */
+    /** Runs one reconcile pass and waits until the next one is due. */
     void reconcileAndWait() throws InterruptedException {
         scheduler.startPass();
         Duration delay = reconcile();
@@ -185,7 +176,7 @@ final class ReconcileLoop {
                 isGateway ? ReconcileScheduler.min(delay, NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL) : delay);
     }
 
-    /** Runs one pass and returns the delay before the next one. A failure is logged and retried. */
+    /** Runs one reconcile pass and returns the delay before the next one. A failure is logged and retried. */
     Duration reconcile() {
         Netmap netmap = receiver.netmap();
         try {
@@ -243,7 +234,7 @@ final class ReconcileLoop {
         return new Pass(netmap, self, null, actual, now);
     }
 
-    /** Returns a full pass instead if the interfaces have changed or the subset's paths affect other peers. */
+    /** Observes only the given peers, or all peers if the interfaces have changed or other peers are affected. */
     private Pass observeSubset(Netmap netmap, Member self, PeerSubset subset) throws IOException {
         ActualNetwork cached = cachedLinks;
         List<Member> targets = subset.reconciled().members();
@@ -273,8 +264,7 @@ final class ReconcileLoop {
         needsFullPass |= paths.select(netmap, subset.evaluated(), self, actual, prober::result, now);
         probeAndSignal(netmap);
         if (needsFullPass) {
-            ActualNetwork complete = tunnel.read();
-            return new Pass(netmap, self, null, complete, now);
+            return new Pass(netmap, self, null, tunnel.read(), now);
         }
         return new Pass(netmap, self, subset, actual, now);
     }
@@ -291,10 +281,7 @@ final class ReconcileLoop {
         }
     }
 
-    /**
-     * Pings the monitored paths, and signals peers whose direct path was abandoned while their WireGuard entries still
-     * exist.
-     */
+    /** Pings the monitored peers, and tells peers that this node has stopped using the direct path to them. */
     private void probeAndSignal(Netmap netmap) {
         prober.probe(netmap, paths.monitored(), paths.suspected());
         signaler.sendLeave(paths.abandoned().stream()
@@ -320,7 +307,7 @@ final class ReconcileLoop {
         Netmap netmap = subset == null ? pass.netmap() : subset.reconciled();
         NodeId exit = pass.isFull() ? routing.loadExitNode(self) : null;
         int mtu = MtuCalculator.mtu(netmap.mtu(), self.endpoints());
-        DesiredNetworkFactory.LocalContext context = new DesiredNetworkFactory.LocalContext(
+        var context = new DesiredNetworkFactory.LocalContext(
                 paths.selected(), paths.hub(), mtu, networks.attached(), exit, pskCache::get);
         DesiredNetwork desired =
                 networks.restrictToSupported(DesiredNetworkFactory.of(netmap, self, rotator.keys(), context));
@@ -364,8 +351,7 @@ final class ReconcileLoop {
             }
             gateway.removeStalePeers(netmap, self);
         }
-        String unfilteredReason = host.applyPacketFilter(netmap, self);
-        reporter.setUnfilteredReason(unfilteredReason);
+        reporter.setUnfilteredReason(host.applyPacketFilter(netmap, self));
         if (!pass.isFull()) {
             tunnel.apply(plan.changes());
             host.updateNames(netmap);
@@ -384,13 +370,12 @@ final class ReconcileLoop {
         } finally {
             applyLeakGuardAndRoutes(routeConfig);
         }
-        List<NetworkChange> retries = handshakes.retry(desired, actual, tunnel::read, pass.now());
-        tunnel.apply(retries);
+        tunnel.apply(handshakes.retry(desired, actual, tunnel::read, pass.now()));
         gateway.reconcile(netmap, self, desired.mtu(), networks);
         host.reconcile(netmap, self, networks.hasHostInterface());
     }
 
-    /** A routing failure is logged once and does not affect the rest of the pass. */
+    /** Configures routing so that overlay traffic uses only the tunnels. A failure is logged once, not thrown. */
     private void applyLeakGuardAndRoutes(RouteConfig routeConfig) {
         host.applyLeakGuard(routeConfig);
         try {
@@ -404,7 +389,7 @@ final class ReconcileLoop {
         }
     }
 
-    /** Hands the result to the reporter thread, and returns whether there was progress since the last pass. */
+    /** Hands the result of a reconcile pass to the reporter thread, and returns whether it made progress. */
     private boolean report(Pass pass, ReconcilePlan plan) {
         Netmap netmap = pass.netmap();
         boolean full = pass.isFull();
@@ -419,7 +404,7 @@ final class ReconcileLoop {
         return !after.hasSameProgress(before);
     }
 
-    /** Records whether the pass converged, which allows an incremental pass next, and returns the delay before it. */
+    /** Returns the delay before the next reconcile pass, which may be incremental if this one converged. */
     private Duration scheduleNext(Pass pass, ReconcilePlan plan, boolean progressed) {
         Netmap netmap = pass.netmap();
         if (!pass.isFull()) {
@@ -443,11 +428,10 @@ final class ReconcileLoop {
         if (netmap.isRotating()) {
             scheduler.markUrgent();
         }
-        Duration pollDelay = scheduler.nextPollDelay(progressed);
-        return ReconcileScheduler.min(pollDelay, paths.nextDelay());
+        return ReconcileScheduler.min(scheduler.nextPollDelay(progressed), paths.nextDelay());
     }
 
-    /** Deletes the interfaces, then the rules that protect them, and then a peer's data directory. */
+    /** Deletes the interfaces, their firewall and routing rules and, on a peer, the data directory. */
     void tearDown() {
         try {
             tunnel.tearDown();

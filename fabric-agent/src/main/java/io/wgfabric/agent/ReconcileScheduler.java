@@ -11,31 +11,20 @@ import java.util.concurrent.locks.ReentrantLock;
  * {@link #onLinkChange}.
  */
 final class ReconcileScheduler {
-    /** The interval between passes while there is no netmap. With a netmap, the path selector sets the interval. */
+    /** The default interval between periodic reconcile passes. */
     static final Duration RESYNC_INTERVAL = Duration.ofSeconds(5);
 
-    /** The delay before a reconcile pass is retried after a system error. */
     static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-    /** The minimum delay between reconcile passes while interface changes are pending. */
+    // The bounds of the delay between passes while interface changes are pending.
     private static final Duration MIN_POLL_DELAY = Duration.ofMillis(60);
 
-    /**
-     * The maximum delay between reconcile passes while interface changes are pending. Without progress, the delay grows
-     * by 50% on each pass.
-     */
     private static final Duration MAX_POLL_DELAY = Duration.ofSeconds(1);
 
-    /**
-     * The delay after a slow reconcile pass, as a multiple of that pass's duration. Without it, many busy agents on one
-     * host would starve the managers and WireGuard of CPU.
-     */
+    /** The pause after a slow reconcile pass, as a multiple of its duration. Keeps busy agents from hogging the CPU. */
     private static final int THROTTLE_FACTOR = 8;
 
-    /**
-     * The lower value that replaces {@link #THROTTLE_FACTOR} while other nodes are waiting for this node. They may be
-     * waiting for pending changes or an unfinished key rotation.
-     */
+    /** Replaces {@link #THROTTLE_FACTOR} while other nodes are waiting for this node's changes. */
     private static final int URGENT_THROTTLE_FACTOR = 2;
 
     private final AgentClock clock;
@@ -54,7 +43,7 @@ final class ReconcileScheduler {
         passStartNanos = clock.nanoTime();
     }
 
-    /** Triggers a pass immediately, after the netmap, a key or a path has changed. */
+    /** Triggers a reconcile pass immediately. */
     void wake() {
         lock.lock();
         try {
@@ -65,7 +54,7 @@ final class ReconcileScheduler {
         }
     }
 
-    /** Triggers a pass within one second, after the host's links, addresses or rules have changed. */
+    /** Triggers a reconcile pass within one second, after the host's links, addresses or rules have changed. */
     void onLinkChange() {
         lock.lock();
         try {
@@ -76,7 +65,6 @@ final class ReconcileScheduler {
         }
     }
 
-    /** Records the start of a pass. */
     void startPass() {
         passStartNanos = clock.nanoTime();
         urgent = false;
@@ -96,28 +84,19 @@ final class ReconcileScheduler {
         urgent = true;
     }
 
-    /** Resets the poll delay after the interfaces have converged. */
     void resetBackoff() {
         pollDelay = MIN_POLL_DELAY;
     }
 
-    /**
-     * Returns the delay before the next reconcile pass while interface changes are pending.
-     *
-     * @param progressed whether there was progress since the last pass
-     */
+    /** Returns the delay before the next reconcile pass while changes are pending. It grows without progress. */
     Duration nextPollDelay(boolean progressed) {
         pollDelay = progressed ? MIN_POLL_DELAY : min(pollDelay.multipliedBy(3).dividedBy(2), MAX_POLL_DELAY);
         return pollDelay;
     }
 
     /**
-     * Waits until a pass is triggered or the given delay elapses. The delay is extended after slow passes.
-     *
-     * <p>The agent's own changes also raise link events, which costs one extra pass. A program that competes for an
-     * interface causes at most one pass per second.
-     *
-     * @throws InterruptedException if the thread is being stopped
+     * Waits until a reconcile pass is triggered or the given delay elapses. The delay is extended after slow passes. A
+     * program that competes for an interface causes at most one pass per second.
      */
     void await(Duration requested) throws InterruptedException {
         Duration elapsed = Duration.ofNanos(clock.nanoTime() - passStartNanos);
@@ -140,10 +119,7 @@ final class ReconcileScheduler {
         }
     }
 
-    /**
-     * Returns the delay after a pass, extended if the last two passes were slow. A single slow pass, such as the first
-     * one that creates the interface, does not indicate overload.
-     */
+    /** Extends the delay if the last two reconcile passes were slow. One slow pass does not indicate overload. */
     static Duration throttle(Duration requested, Duration elapsed, Duration previousElapsed, boolean urgent) {
         int factor = urgent ? URGENT_THROTTLE_FACTOR : THROTTLE_FACTOR;
         Duration minDelay = min(min(elapsed, previousElapsed).multipliedBy(factor), RESYNC_INTERVAL);

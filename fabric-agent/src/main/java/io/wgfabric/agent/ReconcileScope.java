@@ -39,17 +39,13 @@ final class ReconcileScope {
     /** The netmap that the interfaces fully match, or null while changes are pending. */
     private @Nullable Netmap converged;
 
-    /** The traffic counters read before all peers were last reconciled, or empty to force a full resync. */
+    /** The traffic counters read before all peers were last reconciled, or empty if unknown. */
     private Optional<ActivityCounters> baseline = Optional.empty();
 
     private long lastFullPassNanos;
     private long lastResyncNanos;
 
-    /**
-     * The packet counters and host settings version that a node compares over time to detect that it is idle.
-     *
-     * @param settingsVersion see {@link HostSettingsStore#settingsVersion}
-     */
+    /** The packet counters and host settings version that a node compares over time to detect that it is idle. */
     record ActivityCounters(InterfaceCounters packets, long settingsVersion) {
         /** Returns whether the node was idle since the given sample: only ping traffic, and no host setting changed. */
         boolean isIdleSince(ActivityCounters before, int nodeCount) {
@@ -62,11 +58,6 @@ final class ReconcileScope {
         }
     }
 
-    /**
-     * Creates a scope that uses the given activity counters to detect an idle node.
-     *
-     * @param counterSource reads the counters, or returns empty if they are unavailable
-     */
     ReconcileScope(Supplier<Optional<ActivityCounters>> counterSource) {
         this.counterSource = counterSource;
     }
@@ -89,7 +80,6 @@ final class ReconcileScope {
         }
     }
 
-    /** Makes the next reconcile pass cover all peers. */
     void requestFullPass() {
         fullPassRequested.set(true);
     }
@@ -131,12 +121,11 @@ final class ReconcileScope {
                 .isPresent();
     }
 
-    /** Records that the interfaces match the given netmap. */
     void markConverged(Netmap current) {
         converged = current;
     }
 
-    /** Returns the time until the next periodic resync. */
+    /** Returns the time until the next periodic reconcile pass. */
     Duration untilResync(long now) {
         return Duration.ofNanos(Math.max(0, ReconcileScheduler.RESYNC_INTERVAL.toNanos() - (now - lastResyncNanos)));
     }

@@ -12,7 +12,7 @@ import java.util.List;
  * The result of a reconcile pass, held in one value so that readers never mix two passes.
  *
  * @param applied the version of the last reconciled netmap
- * @param converged the latest version at which every peer was on its desired interface slot
+ * @param converged the latest netmap version that was fully applied
  * @param awaited the nodes that this node is waiting for, if nothing else is pending and they are few enough to report
  * @param observedAt when the statistics were read
  */
@@ -32,7 +32,6 @@ record ReconcileStatus(
                 time);
     }
 
-    /** Returns whether no progress has been made since the given status. */
     boolean hasSameProgress(ReconcileStatus previous) {
         return applied.equals(previous.applied)
                 && converged.equals(previous.converged)

@@ -27,9 +27,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds this host's policy routing configuration. It sends packets into the overlay, around it, or through the locally
- * selected exit node. Traffic to managers stays on the underlay, so that the agent can reach them while the overlay or
- * the exit node is down. Used by the reconcile thread, except that another thread resolves host names.
+ * Builds this host's policy routing configuration. Traffic to managers stays on the underlay, so that the agent can
+ * reach them while the overlay or the exit node is down. Only {@link #resolve} may be called from another thread.
  */
 final class RouteConfigFactory {
     private static final Logger LOGGER = System.getLogger(RouteConfigFactory.class.getName());
@@ -47,10 +46,7 @@ final class RouteConfigFactory {
     /** Returns the exit node to use, or null for none. Keeps the previous value if the setting cannot be read. */
     @Nullable NodeId loadExitNode(Member self) {
         try {
-            exitNode = store.hostSettings()
-                    .exitNode()
-                    .map(HostSettingsStore.ExitNodeSetting::node)
-                    .orElse(null);
+            exitNode = store.hostSettings().selectedExitNode();
             if (exitNode != null && DesiredNetworkFactory.isExitNode(self)) {
                 warnOnce("Ignoring the exit node setting because this node is itself an exit node");
                 exitNode = null;
@@ -61,13 +57,6 @@ final class RouteConfigFactory {
         return exitNode;
     }
 
-    /**
-     * Returns the policy routing configuration for this host.
-     *
-     * @param desired the desired state of the interfaces
-     * @param physicalNetworks the subnets attached to non-tunnel interfaces
-     * @param managers {@code HOST:PORT} of each manager
-     */
     RouteConfig create(
             Netmap netmap,
             Member self,
@@ -99,7 +88,6 @@ final class RouteConfigFactory {
                 exitNode != null);
     }
 
-    /** Returns the UDP source ports of this node's WireGuard interfaces. */
     static Set<Integer> ports(Member self) {
         return Set.of(
                 self.endpoints().port(InterfaceSlot.MAIN), self.endpoints().port(InterfaceSlot.SPARE));

@@ -41,31 +41,21 @@ final class StatusReporter {
 
     private static final String HEARTBEAT_PATH = "/v1/heartbeat";
 
-    /**
-     * The interval, in heartbeats, at which a heartbeat is also sent to a second manager. The manager that streams the
-     * netmap may be compromised and misreport this node's state.
-     */
+    /** Every this many heartbeats, a second manager gets one too, in case the first misreports this node's state. */
     private static final int SECONDARY_PERIOD = 3;
 
     /** The number of heartbeats (30 minutes) after which a different secondary manager is used. */
     private static final int SECONDARY_ROTATION_PERIOD = 360;
 
-    /**
-     * The heartbeat response timeout. It is short enough to fail over to another manager before the node is considered
-     * unresponsive.
-     */
+    /** How long to wait for a heartbeat response. Short enough to fail over before the node seems unresponsive. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
 
-    /** How long all managers must be unreachable before a warning is logged. */
     private static final Duration UNREACHABLE_WARNING_DELAY = Duration.ofSeconds(30);
 
     /** The interval, in heartbeats, at which the host's subnets are reread even without a change notification. */
     private static final int NETWORK_REFRESH_PERIOD = 3;
 
-    /**
-     * The interval, in heartbeats, between checks for overlay traffic that bypasses the tunnel. STUN is queried at the
-     * same interval if no manager has observed this node over WireGuard.
-     */
+    /** The interval, in heartbeats, between checks for traffic that bypasses the tunnel, and between STUN queries. */
     private static final int DIAGNOSTICS_PERIOD = 12;
 
     private final NodeId node;
@@ -80,40 +70,29 @@ final class StatusReporter {
     private final InstantSource clock;
     private final Instant startedAt;
 
-    /** The result of the latest reconcile pass. Written only by the reconcile thread. */
+    // This field and the next are written only by the reconcile thread.
     private volatile ReconcileStatus status = ReconcileStatus.NONE;
 
-    /**
-     * The reason why the access policy is not fully enforced, or empty if it is. Written only by the reconcile thread.
-     */
     private volatile String unfilteredReason = "";
 
-    /** The time of the last contact with a manager, or null if there was none. Written only by the reporter thread. */
+    // Written only by the reporter thread.
     private volatile @Nullable Instant lastContact;
 
-    /** This field and all that follow are confined to the reporter thread. */
+    // This field and all that follow are confined to the reporter thread.
     private final PeerReportSampler sampler = new PeerReportSampler();
 
     private final IdleHeartbeatSuppressor suppressor = new IdleHeartbeatSuppressor();
 
-    /**
-     * Whether heartbeats include per-peer reports. Cleared when a manager rejects a heartbeat as invalid, because older
-     * versions cannot parse them.
-     */
+    /** Whether heartbeats include per-peer reports. Cleared if an older manager rejects them as invalid. */
     private boolean reportPeers = true;
 
-    /** The assignment from the last heartbeat response. */
+    /** The subnets and devices that a manager has asked this node to monitor, or null for none. */
     private HeartbeatResponse.@Nullable MonitoringAssignment duty;
 
     private boolean warnedUnreachable;
     private boolean heartbeatScheduled;
 
-    /**
-     * Creates a reporter that sends this node's status through the given client.
-     *
-     * @param backend supplies the name of the WireGuard implementation
-     * @param executor a single-threaded executor; shutting it down stops the reports
-     */
+    /** @param executor a single-threaded executor; shutting it down stops the reports */
     StatusReporter(
             NodeId node,
             Supplier<String> backend,
@@ -144,10 +123,7 @@ final class StatusReporter {
                 executor.scheduleWithFixedDelay(() -> runHeartbeat(true), 0, period, TimeUnit.MILLISECONDS);
     }
 
-    /**
-     * Sends a heartbeat at once if a netmap stream opens while heartbeats are being skipped. The new stream may go to a
-     * manager that has no recent heartbeat from this node.
-     */
+    /** Makes an idle node send a heartbeat, because a new netmap stream may go to a manager that has none. */
     void onStreamOpened() {
         executor.execute(() -> {
             if (suppressor.isIdle()) {
@@ -165,10 +141,7 @@ final class StatusReporter {
         return lastContact;
     }
 
-    /**
-     * Sets the status for the next heartbeat. Sends it immediately if a rotation is waiting for this node to converge,
-     * or if the gateway needs keys.
-     */
+    /** Sets the status for the next heartbeat, which is sent at once if a key rotation or the gateway awaits it. */
     void report(ReconcileStatus current, boolean rotating) {
         boolean newlyConverged = rotating && status.converged().isBefore(current.converged());
         StateVersion previous = status.applied();
@@ -178,10 +151,7 @@ final class StatusReporter {
         }
     }
 
-    /**
-     * Reconnects and sends a heartbeat immediately after the address of this host or of a manager has changed. Existing
-     * connections are dead, and the managers need the new address.
-     */
+    /** Reconnects and sends a heartbeat immediately after the address of this host or of a manager has changed. */
     void onAddressChange() {
         executor.execute(() -> {
             endpoints.invalidateAddresses();
@@ -191,11 +161,7 @@ final class StatusReporter {
         });
     }
 
-    /**
-     * Sets the access policy enforcement problem to report in heartbeats.
-     *
-     * @param reason the reason why the access policy is not fully enforced, or empty if it is
-     */
+    /** Sets why the access policy is not fully enforced, or an empty string if it is. */
     void setUnfilteredReason(String reason) {
         unfilteredReason = reason;
     }
@@ -206,10 +172,8 @@ final class StatusReporter {
         if (!warnedUnreachable
                 && !failure.isRejection()
                 && clock.instant().isAfter(last.plus(UNREACHABLE_WARNING_DELAY))) {
-            LOGGER.log(
-                    Level.WARNING,
-                    "No manager is reachable; continuing with the current netmap: {0}",
-                    failure.getMessage());
+            String message = "No manager is reachable; continuing with the current netmap: {0}";
+            LOGGER.log(Level.WARNING, message, failure.getMessage());
             warnedUnreachable = true;
         }
     }
@@ -218,11 +182,7 @@ final class StatusReporter {
         runHeartbeat(false);
     }
 
-    /**
-     * Renews the certificate if it is due, then sends or skips one heartbeat.
-     *
-     * @param periodic whether this is a periodic heartbeat, which may be skipped
-     */
+    /** Renews the certificate if it is due, then sends a heartbeat. An idle node may skip a periodic one. */
     private void runHeartbeat(boolean periodic) {
         if (executor.isShutdown() || receiver.removalReason() != null) {
             return;
@@ -235,26 +195,21 @@ final class StatusReporter {
                 lastContact = clock.instant();
                 return;
             }
-            endpoints.refreshUnderlay(
-                    receiver.netmap(),
-                    suppressor.isPeriodStart(NETWORK_REFRESH_PERIOD),
-                    suppressor.isPeriodStart(DIAGNOSTICS_PERIOD));
+            boolean subnetsDue = suppressor.isPeriodStart(NETWORK_REFRESH_PERIOD);
+            endpoints.refreshUnderlay(receiver.netmap(), subnetsDue, suppressor.isPeriodStart(DIAGNOSTICS_PERIOD));
             if (receiver.isQuarantined()) {
-                // Managers reject heartbeats from a quarantined node. The watch stream reports when the quarantine
-                // ends.
+                // Managers reject heartbeats from a quarantined node. The netmap stream reports its release.
                 return;
             }
             rotator.rotateIfKeysMissing(receiver.self());
             boolean stunDue = suppressor.isPeriodEnd(DIAGNOSTICS_PERIOD);
             send();
-            boolean discovering = endpoints.publish(receiver.self(), stunDue, this::queryObservedEndpoint);
-            if (discovering) {
+            if (endpoints.publish(receiver.self(), stunDue, this::queryObservedEndpoint)) {
                 scheduleHeartbeat(EndpointPublisher.DISCOVERY_INTERVAL);
             }
             if (gateway.isMissingKeys()) {
-                GatewayKeys keys = client.call(
-                        "GET", "/v1/nodes/" + node + "/gateway-keys", null, GatewayKeys.class, RESPONSE_TIMEOUT);
-                gateway.setKeys(keys);
+                String path = "/v1/nodes/" + node + "/gateway-keys";
+                gateway.setKeys(client.call("GET", path, null, GatewayKeys.class, RESPONSE_TIMEOUT));
             }
         } catch (ControlException e) {
             LOGGER.log(Level.DEBUG, "Failed to send a heartbeat: {0}", e.getMessage());
@@ -281,12 +236,8 @@ final class StatusReporter {
                     suppressor.count() / SECONDARY_ROTATION_PERIOD, HEARTBEAT_PATH, heartbeat, RESPONSE_TIMEOUT);
         }
         suppressor.recordSent();
-        String body = client.call(
-                "POST",
-                idleStatus == null ? HEARTBEAT_PATH : HEARTBEAT_PATH + "?rest=true",
-                heartbeat,
-                String.class,
-                RESPONSE_TIMEOUT);
+        String path = idleStatus == null ? HEARTBEAT_PATH : HEARTBEAT_PATH + "?rest=true";
+        String body = client.call("POST", path, heartbeat, String.class, RESPONSE_TIMEOUT);
         lastContact = clock.instant();
         if (warnedUnreachable) {
             LOGGER.log(Level.INFO, "Connection to the managers is restored");
@@ -297,10 +248,7 @@ final class StatusReporter {
         }
     }
 
-    /**
-     * Returns whether this node may skip heartbeats because it needs nothing from the responses. A node behind a NAT
-     * needs them to learn its endpoint.
-     */
+    /** Returns whether this node may skip heartbeats. Behind a NAT it may not: the responses tell its endpoint. */
     private boolean canIdle() {
         Netmap.Member self = receiver.self();
         return self != null && self.endpoints().reflexive() == null && duty == null && !gateway.isMissingKeys();
@@ -309,13 +257,11 @@ final class StatusReporter {
     /** Returns the heartbeat content without its constantly changing counters and ages, for detecting changes. */
     private Heartbeat stableStatus() {
         ReconcileStatus current = status;
-        return buildHeartbeat(
-                current,
-                null,
-                current.stats().reports().stream()
-                        .filter(pair -> pair.via() != null)
-                        .limit(Heartbeat.MAX_PAIRS)
-                        .toList());
+        List<TunnelReport> relayed = current.stats().reports().stream()
+                .filter(pair -> pair.via() != null)
+                .limit(Heartbeat.MAX_PAIRS)
+                .toList();
+        return buildHeartbeat(current, null, relayed);
     }
 
     private Heartbeat buildHeartbeat() {
@@ -354,13 +300,11 @@ final class StatusReporter {
     private void scheduleHeartbeat(Duration delay) {
         if (!heartbeatScheduled) {
             heartbeatScheduled = true;
-            ScheduledFuture<?> unused = executor.schedule(
-                    () -> {
-                        heartbeatScheduled = false;
-                        heartbeatNow();
-                    },
-                    delay.toMillis(),
-                    TimeUnit.MILLISECONDS);
+            Runnable heartbeat = () -> {
+                heartbeatScheduled = false;
+                heartbeatNow();
+            };
+            ScheduledFuture<?> unused = executor.schedule(heartbeat, delay.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 
@@ -374,10 +318,7 @@ final class StatusReporter {
         }
     }
 
-    /**
-     * Processes a heartbeat response and returns whether it allows this node to skip heartbeats while idle. Managers of
-     * the first release send an empty body.
-     */
+    /** Processes a heartbeat response, which older managers leave empty. Returns whether this node may go idle. */
     private boolean handleResponse(String manager, String body) {
         if (body.isBlank()) {
             return false;

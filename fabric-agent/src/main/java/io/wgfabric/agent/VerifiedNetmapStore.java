@@ -22,10 +22,7 @@ import org.jspecify.annotations.Nullable;
  * superseded epoch are always rejected. Thread-safe.
  */
 public final class VerifiedNetmapStore {
-    /**
-     * The limit on the total size of stored deltas, as a multiple of the full netmap's size. Beyond it, a new full
-     * netmap is requested.
-     */
+    /** A full netmap is requested once the stored deltas are this many times as large as the last one. */
     private static final int MAX_GROWTH = 2;
 
     private final NetmapFile file;
@@ -33,10 +30,7 @@ public final class VerifiedNetmapStore {
     private final NodeId self;
     private final NetmapVerifier verifier;
 
-    /**
-     * The delta size limit {@link #MAX_GROWTH} plus random jitter. The jitter keeps nodes that started together from
-     * all requesting a full netmap at once.
-     */
+    /** {@link #MAX_GROWTH} plus jitter, so that nodes that started together do not request full netmaps together. */
     private final double maxGrowth = MAX_GROWTH + ThreadLocalRandom.current().nextDouble();
 
     private volatile StateVersion latestVersion;
@@ -44,18 +38,9 @@ public final class VerifiedNetmapStore {
     private volatile boolean needsFull;
     private final AtomicLong rejectedCount = new AtomicLong();
 
-    /**
-     * The sequence number of the oldest netmap signing key that is still accepted. Restored from the stored netmap
-     * after a restart.
-     */
+    /** The sequence number of the oldest netmap signing key that is still accepted. */
     private volatile int minSignerGeneration = 1;
 
-    /**
-     * Creates a store for the netmaps of one node.
-     *
-     * @param self the node that owns the store
-     * @throws IOException if the latest seen version cannot be read
-     */
     public VerifiedNetmapStore(NodeStore store, NodeId self, NetmapVerifier verifier) throws IOException {
         file = store.netmapFile();
         identityStore = store.identityStore();
@@ -69,15 +54,11 @@ public final class VerifiedNetmapStore {
         return latestVersion;
     }
 
-    /** Returns the current netmap, or null if there is none. */
     @Nullable VerifiedNetmap current() {
         return current;
     }
 
-    /**
-     * Returns the number of netmaps rejected since this process started. Deltas that failed only because an earlier one
-     * was missed are not counted.
-     */
+    /** Returns the number of netmaps that were rejected as invalid since this process started. */
     long rejectedCount() {
         return rejectedCount.get();
     }
@@ -102,8 +83,7 @@ public final class VerifiedNetmapStore {
     }
 
     /**
-     * Loads the verifiable part of the stored netmap at startup, so that the tunnels can come up. It does so even if a
-     * later version has been seen.
+     * Loads the verifiable part of the stored netmap at startup, even if a later version has been seen.
      *
      * @throws CryptoException if no part of it can be verified
      */
@@ -135,7 +115,7 @@ public final class VerifiedNetmapStore {
         }
     }
 
-    /** Verifies and stores a full netmap in compact serialization; see {@link #accept(SignedNetmap)}. */
+    /** Verifies and stores a full netmap that is given as a compact JWS. */
     public Netmap accept(String compact) throws IOException {
         return accept(SignedNetmap.of(compact));
     }
@@ -165,10 +145,7 @@ public final class VerifiedNetmapStore {
         return received.netmap();
     }
 
-    /**
-     * Rejects a netmap signed for another node. Only full netmaps are checked, because a delta cannot change the
-     * recipient.
-     */
+    /** Rejects a netmap signed for another node. Deltas need no check, because they cannot change the recipient. */
     private void requireForThisNode(Netmap netmap) {
         if (!netmap.isFor(self)) {
             throw new CryptoException(

@@ -11,9 +11,8 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Stores the node's WireGuard private keys and the PSKs of its pairs. Each file must have only one writer. */
+/** Stores the node's WireGuard private keys and pre-shared keys, in Base64. Each file must have only one writer. */
 final class WireGuardKeyStore {
-    /** The contents of the node's key file: its WireGuard private keys in Base64. */
     private record StoredKeys(
             String main,
             String spare,
@@ -25,7 +24,6 @@ final class WireGuardKeyStore {
         }
     }
 
-    /** @param key the PSK in Base64 */
     private record StoredPresharedKey(PeerPair pair, String key) {
         @Override
         public String toString() {
@@ -53,16 +51,12 @@ final class WireGuardKeyStore {
     }
 
     void saveKeys(WireGuardKeys keys) throws IOException {
-        directory.write(
-                NodeFile.WIREGUARD_KEYS,
-                new StoredKeys(
-                        encode(keys.main()),
-                        encode(keys.spare()),
-                        keys.nextMain() == null ? null : encode(keys.nextMain()),
-                        keys.nextSpare() == null ? null : encode(keys.nextSpare())));
+        String nextMain = keys.nextMain() == null ? null : encode(keys.nextMain());
+        String nextSpare = keys.nextSpare() == null ? null : encode(keys.nextSpare());
+        var stored = new StoredKeys(encode(keys.main()), encode(keys.spare()), nextMain, nextSpare);
+        directory.write(NodeFile.WIREGUARD_KEYS, stored);
     }
 
-    /** Returns the stored PSKs. */
     Map<PeerPair, PresharedKey> presharedKeys() throws IOException {
         if (!directory.exists(NodeFile.PRESHARED_KEYS)) {
             return Map.of();

@@ -11,6 +11,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,16 +37,10 @@ record WireGuardKeys(
     }
 
     Set<PublicKey> allPublic() {
-        Set<PublicKey> all = new TreeSet<>();
-        all.add(main.publicKey());
-        all.add(spare.publicKey());
-        if (nextMain != null) {
-            all.add(nextMain.publicKey());
-        }
-        if (nextSpare != null) {
-            all.add(nextSpare.publicKey());
-        }
-        return all;
+        return Stream.of(main, spare, nextMain, nextSpare)
+                .filter(Objects::nonNull)
+                .map(PrivateKey::publicKey)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     PrivateKey current(InterfaceSlot slot) {
@@ -73,12 +69,9 @@ record WireGuardKeys(
     }
 
     /**
-     * Returns the keys after generating, promoting or discarding new keys as the key rotation phase requires. A slot's
-     * next key is generated when its phase starts. It is promoted once published, or discarded if the phase ends first.
-     * An outgoing key is kept while the interface still uses it, because a restarted agent recognizes its own interface
-     * by that key.
-     *
-     * @param self this node's entry in the latest netmap
+     * Returns the keys that the current phase of a key rotation requires. An interface's next key is generated when its
+     * phase starts. It is promoted once published, or discarded if the phase ends first. An outgoing key is kept while
+     * the interface still uses it, because a restarted agent recognizes its own interface by that key.
      */
     WireGuardKeys advance(Netmap.Member self, ActualNetwork actual, Supplier<PrivateKey> keyGenerator) {
         WireGuardKeys result = this;

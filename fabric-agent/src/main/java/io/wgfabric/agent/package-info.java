@@ -1,6 +1,4 @@
-/**
- * The node agent, which joins the cluster, verifies netmaps, reconciles WireGuard, rotates keys and sends heartbeats.
- */
+/** The node agent, which joins the cluster, configures WireGuard, rotates keys and sends heartbeats. */
 @NullMarked
 package io.wgfabric.agent;
 

@@ -53,20 +53,9 @@ public record Cluster(
         return mesh == null ? MeshSettings.DEFAULT : mesh;
     }
 
-    public Cluster withMeshSettings(MeshSettings settings) {
+    public Cluster withMeshSettings(MeshSettings mesh) {
         return new Cluster(
-                id,
-                epoch,
-                level,
-                pools,
-                caCertificate,
-                created,
-                settings,
-                preshared,
-                policies,
-                names,
-                gateways,
-                provider);
+                id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, names, gateways, provider);
     }
 
     public PresharedKeyState presharedKeys() {
@@ -86,10 +75,7 @@ public record Cluster(
                 : Optional.ofNullable(versions.get(versions.size() - 1).policy());
     }
 
-    /**
-     * Returns up to {@code Limits.MAX_POLICY_VERSIONS} recent access policy versions, the active one last, or an empty
-     * list if none was ever set.
-     */
+    /** Returns up to {@code Limits.MAX_POLICY_VERSIONS} recent access policy versions, the active one last. */
     public List<PolicyVersion> policyVersions() {
         return policies == null ? List.of() : policies;
     }
@@ -108,36 +94,14 @@ public record Cluster(
                 id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, dns, gateways, provider);
     }
 
-    public Cluster withGateways(GatewaySettings newGateways) {
+    public Cluster withGateways(GatewaySettings gateways) {
         return new Cluster(
-                id,
-                epoch,
-                level,
-                pools,
-                caCertificate,
-                created,
-                mesh,
-                preshared,
-                policies,
-                names,
-                newGateways,
-                provider);
+                id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, names, gateways, provider);
     }
 
-    public Cluster withProvider(@Nullable IdentityProvider newProvider) {
+    public Cluster withProvider(@Nullable IdentityProvider provider) {
         return new Cluster(
-                id,
-                epoch,
-                level,
-                pools,
-                caCertificate,
-                created,
-                mesh,
-                preshared,
-                policies,
-                names,
-                gateways,
-                newProvider);
+                id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, names, gateways, provider);
     }
 
     public Cluster withCreated(Instant time) {
@@ -145,36 +109,14 @@ public record Cluster(
                 id, epoch, level, pools, caCertificate, time, mesh, preshared, policies, names, gateways, provider);
     }
 
-    public Cluster withLevel(int newLevel) {
+    public Cluster withLevel(int level) {
         return new Cluster(
-                id,
-                epoch,
-                newLevel,
-                pools,
-                caCertificate,
-                created,
-                mesh,
-                preshared,
-                policies,
-                names,
-                gateways,
-                provider);
+                id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, names, gateways, provider);
     }
 
-    public Cluster withPools(List<Prefix> newPools) {
+    public Cluster withPools(List<Prefix> pools) {
         return new Cluster(
-                id,
-                epoch,
-                level,
-                newPools,
-                caCertificate,
-                created,
-                mesh,
-                preshared,
-                policies,
-                names,
-                gateways,
-                provider);
+                id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, names, gateways, provider);
     }
 
     public Cluster withCaCertificate(Bytes newCertificate) {
@@ -182,19 +124,8 @@ public record Cluster(
                 id, epoch, level, pools, newCertificate, created, mesh, preshared, policies, names, gateways, provider);
     }
 
-    public Cluster withEpoch(long newEpoch) {
+    public Cluster withEpoch(long epoch) {
         return new Cluster(
-                id,
-                newEpoch,
-                level,
-                pools,
-                caCertificate,
-                created,
-                mesh,
-                preshared,
-                policies,
-                names,
-                gateways,
-                provider);
+                id, epoch, level, pools, caCertificate, created, mesh, preshared, policies, names, gateways, provider);
     }
 }

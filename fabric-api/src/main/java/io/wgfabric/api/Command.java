@@ -29,10 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Command {
 
-    /**
-     * Returns the minimum cluster feature level (compatibility version) that this command's fields require. Older
-     * managers cannot read fields that were added later.
-     */
+    /** Returns the cluster's feature level (compatibility version) from which all managers can read this command. */
     default int contentFeatureLevel() {
         return 1;
     }
@@ -133,11 +130,7 @@ public sealed interface Command {
         }
     }
 
-    /**
-     * Adds an operator. The caller generates the credential; managers store only the hash of its secret.
-     *
-     * @param operator the new operator, whose ID and name must be unique
-     */
+    /** Adds an operator with a unique ID and name. The caller generates its secret; managers store only a hash. */
     record CreateOperator(Operator operator) implements Command {
         public CreateOperator {
             Objects.requireNonNull(operator);
@@ -162,7 +155,7 @@ public sealed interface Command {
      * Completes a signing key rotation, after which signatures of the old key are no longer trusted. Retiring a token
      * key or CA also revokes the join tokens that depend on it.
      *
-     * @param generation the generation of the old key
+     * @param generation the version number of the old key
      */
     record RetireSigningKey(SigningKeyType key, int generation) implements Command {
         public RetireSigningKey {
@@ -217,8 +210,8 @@ public sealed interface Command {
     }
 
     /**
-     * Resets the replicated state's clock to the time on which the managers agree, even if that is earlier. Anything
-     * that a wrong clock dated in the future is moved to the present and keeps its duration.
+     * Resets the cluster's clock to the time on which the managers agree, even if that is earlier. Anything that a
+     * wrong clock dated in the future is moved to the present and keeps its duration.
      */
     record SetTime() implements Command {}
 
@@ -253,11 +246,7 @@ public sealed interface Command {
         }
     }
 
-    /**
-     * Replaces the access policy.
-     *
-     * @param policy the new policy; null to allow all traffic between nodes
-     */
+    /** Replaces the access policy. A null policy allows all traffic between nodes. */
     record SetPolicy(@Nullable AccessPolicy policy) implements Command {
         @Override
         public int contentFeatureLevel() {
@@ -286,16 +275,9 @@ public sealed interface Command {
         }
     }
 
-    /**
-     * Sets the OpenID Connect provider through which users sign in.
-     *
-     * @param provider the new provider; null to disable sign-in and end all user sessions
-     */
+    /** Sets the OpenID Connect provider through which users sign in. Null disables sign-in and ends all sessions. */
     record SetIdentityProvider(@Nullable IdentityProvider provider) implements Command {}
 
-    /**
-     * A command that the cluster submits internally, on its own behalf or for a node. Applications must not create or
-     * implement these.
-     */
+    /** A command that only the cluster itself submits. Applications must not create or implement these. */
     non-sealed interface Internal extends Command {}
 }

@@ -41,7 +41,6 @@ public record CreateTokenRequest(
         return new Builder();
     }
 
-    /** Returns a copy with an additional tag. */
     public CreateTokenRequest withTag(String tag) {
         List<String> allTags = Stream.concat(Stream.ofNullable(tags).flatMap(List::stream), Stream.of(tag))
                 .toList();
@@ -62,7 +61,6 @@ public record CreateTokenRequest(
 
         private Builder() {}
 
-        /** Sets the role of joining nodes. */
         public Builder role(Role nodeRole) {
             role = nodeRole;
             return this;

@@ -29,13 +29,10 @@ public sealed interface Event {
     /** A node was modified, for example its keys, endpoints, state or rotation phase. */
     record NodeChanged(NodeId node) implements Event {}
 
-    /** A node left or was removed; {@link FabricView#removedNode} returns its tombstone. */
+    /** A node left or was removed; {@link FabricView#removedNode} returns the details. */
     record NodeLeft(NodeId node) implements Event {}
 
-    /**
-     * A node joined with a token. This event appears only in a {@link EventBatch}, before the node's
-     * {@link NodeJoined}.
-     */
+    /** A node joined with a token. Appears only in an {@link EventBatch}, before the node's {@link NodeJoined}. */
     record TokenUsed(TokenId token, NodeId node) implements Event {}
 
     record RefusalRecorded() implements Event {}
@@ -62,11 +59,7 @@ public sealed interface Event {
 
     record MeshPolicySet(MeshSettings policy) implements Event {}
 
-    /**
-     * The access policy was replaced.
-     *
-     * @param number the version number of the now active policy
-     */
+    /** The access policy was replaced by the version with the given number. */
     record PolicySet(int number) implements Event {}
 
     record DnsChanged(DnsSettings dns) implements Event {}

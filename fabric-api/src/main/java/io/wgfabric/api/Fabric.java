@@ -6,10 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/**
- * The application's entry point to a cluster, for submitting commands and for reading and watching the replicated
- * state. Thread-safe.
- */
+/** An application's entry point to a cluster, for submitting commands and reading its state. Thread-safe. */
 public interface Fabric extends AutoCloseable {
 
     /**
@@ -24,10 +21,7 @@ public interface Fabric extends AutoCloseable {
     /** Returns the local copy of the state, which may be stale; see {@link FabricView#revision}. */
     FabricView view();
 
-    /**
-     * Returns an up-to-date view of the replicated state, using a linearizable read. The view is confirmed by a quorum
-     * and includes every command acknowledged before this call.
-     */
+    /** Returns an up-to-date copy of the state, which includes every command acknowledged before this call. */
     CompletionStage<FabricView> freshView();
 
     /**
@@ -49,10 +43,7 @@ public interface Fabric extends AutoCloseable {
     @Override
     void close();
 
-    /**
-     * The registration of a state change listener, which ends when it is closed. {@link #close} cancels it and is
-     * idempotent.
-     */
+    /** The registration of a state change listener. Closing it cancels the registration and is idempotent. */
     interface Subscription extends AutoCloseable {
         @Override
         void close();

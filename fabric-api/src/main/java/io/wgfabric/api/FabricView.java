@@ -24,18 +24,12 @@ import java.util.Optional;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An immutable view of the replicated state at one revision. All values read from one view are consistent with each
- * other.
- */
+/** An immutable, consistent copy of the cluster's replicated state at one revision. */
 public interface FabricView {
 
     Revision revision();
 
-    /**
-     * Returns the time of the replicated state, which is the latest timestamp of any applied command. The state has no
-     * other clock.
-     */
+    /** Returns the latest timestamp of any applied command. The replicated state has no other clock. */
     Instant time();
 
     /** Returns the cluster, or empty before bootstrap. */
@@ -65,10 +59,7 @@ public interface FabricView {
     /** Returns the usage of each address pool, in allocation order. */
     List<PoolUsage> pools();
 
-    /**
-     * Returns the status of an address, or empty if it cannot be allocated because it is outside every pool or is a
-     * network or broadcast address.
-     */
+    /** Returns the allocation status of an address, or empty if no pool can allocate it. */
     Optional<AddressStatus> address(Address address);
 
     /**
@@ -99,15 +90,10 @@ public interface FabricView {
 
     Optional<Token> token(TokenId id);
 
-    /**
-     * Returns the cluster public key with the given name, as a DER-encoded X.509 SubjectPublicKeyInfo or certificate.
-     */
+    /** Returns the named cluster public key, as a DER-encoded X.509 SubjectPublicKeyInfo or certificate. */
     Optional<Bytes> publicKey(String name);
 
-    /**
-     * Returns the encrypted cluster secret with the given name. Only a manager that holds the sealing key can decrypt
-     * it.
-     */
+    /** Returns the named cluster secret in encrypted form. Only a manager can decrypt it. */
     Optional<Bytes> sealedSecret(String name);
 
     /** Returns all encrypted cluster secrets, keyed by name. */
@@ -124,23 +110,15 @@ public interface FabricView {
     /** Returns all operators, ordered by ID. */
     Collection<Operator> operators();
 
-    /**
-     * Returns the last {@code Limits.MAX_AUDIT_ENTRIES} entries of the audit log, oldest first. This log covers
-     * administrative commands and joins.
-     */
+    /** Returns the last {@code Limits.MAX_AUDIT_ENTRIES} administrative commands and joins, oldest first. */
     List<AuditEntry> audit();
 
     /**
-     * Returns the retained entries of the audit log for automatic commands and nodes' own updates. These are the last
-     * {@code Limits.MAX_ROUTINE_AUDIT_ENTRIES} entries, oldest first. This log covers nodes' updates of themselves and
-     * automatic commands. It is a separate hash chain so that a frequently changing node cannot evict administrative
-     * entries.
+     * Returns the audit log of automatic commands and nodes' own updates, oldest first. It is a separate hash chain of
+     * {@code Limits.MAX_ROUTINE_AUDIT_ENTRIES} entries, so that a busy node cannot evict administrative entries.
      */
     List<AuditEntry> routineAudit();
 
-    /**
-     * Returns the SHA-256 of the entire state, which is equal on every manager at the same revision. This is as
-     * expensive as taking a snapshot.
-     */
+    /** Returns the SHA-256 of the entire state, for comparing managers. As expensive as taking a snapshot. */
     Bytes digest();
 }

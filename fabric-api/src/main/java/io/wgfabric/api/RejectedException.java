@@ -1,8 +1,6 @@
 package io.wgfabric.api;
 
-/**
- * Thrown by {@link Outcome#orThrow} when a command was rejected. A retry with the same request ID is rejected again.
- */
+/** Thrown by {@link Outcome#orThrow} for a rejected command. A retry with the same request ID fails again. */
 public final class RejectedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -3,7 +3,6 @@ package io.wgfabric.api;
 /**
  * The reason for which a command was rejected. A rejected command changes nothing except the audit log.
  *
- * @param reason the machine-readable reason
  * @param message one line that describes the problem and how to fix it
  */
 public record Rejection(Reason reason, String message) {
@@ -35,17 +34,11 @@ public record Rejection(Reason reason, String message) {
         ROTATION_WRONG_PHASE("rotation-wrong-phase", Category.CONFLICT),
         /** A manager's software is too old for the command or the cluster. Upgrade that manager. */
         LEVEL_TOO_LOW("level-too-low", Category.CONFLICT),
-        /**
-         * The command is outdated: the key that encrypts the cluster's secrets, or the set of managers, has changed.
-         * Retry with a new command.
-         */
+        /** The managers, or the key that encrypts the cluster's secrets, have changed. Retry with a new command. */
         SEALING_OUTDATED("sealing-outdated", Category.CONFLICT),
         /** The address cannot be released, because it is neither reserved nor in its cool-down before reuse. */
         ADDRESS_UNKNOWN("address-unknown", Category.NOT_FOUND),
-        /**
-         * The signing keys changed after the command was created, or a rotation is in progress. Check the keys, then
-         * retry.
-         */
+        /** The signing keys changed after the command was created, or are being rotated. Check them, then retry. */
         SIGNING_KEY_OUTDATED("signing-key-outdated", Category.CONFLICT),
         OPERATOR_UNKNOWN("operator-unknown", Category.NOT_FOUND),
         /** Another operator already has this ID or name. */

@@ -1,7 +1,4 @@
-/**
- * The public API of WireGuard Fabric: value types, commands, events and rejections. Start at
- * {@link io.wgfabric.api.Fabric}.
- */
+/** The public API of WireGuard Fabric. Start at {@link io.wgfabric.api.Fabric}. */
 @NullMarked
 package io.wgfabric.api;
 

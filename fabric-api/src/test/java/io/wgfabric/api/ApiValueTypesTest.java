@@ -28,7 +28,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ApiValueTypesTest {
 
-    /** Verifies that each IP address is formatted in one canonical text form (RFC 5952 section 4). */
     @ParameterizedTest
     @CsvSource({
         "10.0.0.1, 10.0.0.1",
@@ -106,10 +105,7 @@ class ApiValueTypesTest {
         assertFalse(NodeId.isValid(text));
     }
 
-    /**
-     * Verifies that parse errors do not include the rejected input. The input could be a secret entered in the wrong
-     * field, and error messages are returned to clients and logged.
-     */
+    /** Rejected input could be a secret entered in the wrong field, so parse errors must not repeat it. */
     @ParameterizedTest
     @ValueSource(strings = {"swordfish", "swordfish/8", "10.0.0.0/swordfish", "10.0.0.1:swordfish", "[swordfish]:1"})
     void parseErrorsDoNotEchoInput(String text) {

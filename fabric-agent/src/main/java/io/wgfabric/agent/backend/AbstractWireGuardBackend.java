@@ -23,23 +23,16 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Base class of the kernel and userspace backends, which manages interfaces, addresses and routes with {@code ip} and
- * verifies interface ownership.
- */
+/** Base class of the kernel and userspace WireGuard backends. Manages interfaces and routes with {@code ip}. */
 abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         permits KernelWireGuardBackend, UserspaceWireGuardBackend {
     /**
-     * The maximum size, in bytes, of a WireGuard configuration request. One write is certain to deliver that much: a
-     * pipe holds 64 KiB, a Unix socket more. If this process is killed while writing a longer request, the reader may
-     * accept a truncated prefix as valid.
+     * The maximum size of a WireGuard configuration request, chosen so that one write to a pipe delivers it. If this
+     * process were killed while writing a longer one, the reader might accept the truncated request.
      */
     static final int MAX_REQUEST_BYTES = 48 << 10;
 
-    /**
-     * An upper bound on the encoded size, in bytes, of the keys, endpoint and keepalive in one peer change. It holds
-     * for both wire formats. Each prefix adds {@link #PREFIX_BYTES}.
-     */
+    /** An upper bound on the encoded size of one peer change, excluding its allowed IPs. */
     private static final int CHANGE_BYTES = 320;
 
     private static final int PREFIX_BYTES = 64;
@@ -61,12 +54,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
     /** The last applied route configuration, with the {@link LinkMonitor} change count read before applying it. */
     private record AppliedRouting(RouteConfig config, long generation, long appliedNanos) {}
 
-    /**
-     * Creates a backend for the named interfaces.
-     *
-     * @param ownKeys every public key that this node has ever configured; an interface with any other key belongs to
-     *     another program
-     */
+    /** @param ownKeys this node's past and present public keys; an interface with another key is not its own */
     AbstractWireGuardBackend(
             InterfaceNames names, ProcessRunner runner, Iproute2Client iproute, Set<PublicKey> ownKeys) {
         this.names = List.of(names.main(), names.spare());
@@ -77,11 +65,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         this.ownKeys = new HashSet<>(ownKeys);
     }
 
-    /**
-     * Reads the WireGuard state of an existing interface.
-     *
-     * @param peerFilter the keys of the peers to include; null for all
-     */
+    /** Reads the WireGuard state of an existing interface, with the given peers, or all if the filter is null. */
     abstract WireGuardState readState(String name, @Nullable Set<PublicKey> peerFilter);
 
     /** Reads the key and listen port of an existing interface, without its peers. */
@@ -89,10 +73,9 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         return readState(name, Set.of());
     }
 
-    /** Creates an interface that does not exist yet. */
     abstract void create(String name);
 
-    /** Throws if the interface could not be created. Does nothing by default. */
+    /** Throws if something on this host prevents creating the interface. */
     void requireCreatable(String name) {}
 
     final void requireCreatable() {
@@ -100,7 +83,6 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
         names.stream().filter(name -> !existing.contains(name)).forEach(this::requireCreatable);
     }
 
-    /** Deletes an existing interface. */
     abstract void delete(String name);
 
     /** Cleans up after an interface that no longer exists. */
@@ -231,10 +213,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
                 .toList();
     }
 
-    /**
-     * Returns the consecutive changes of one type that fit into a request, beginning at {@code start}. Peer changes
-     * must also be for the same interface.
-     */
+    /** Returns the consecutive changes from {@code start} that can be sent to WireGuard or {@code ip} together. */
     static <T extends NetworkChange> List<T> nextBatch(List<NetworkChange> changes, int start, Class<T> type) {
         int slot = changes.get(start).slot();
         List<T> batch = new ArrayList<>();
@@ -339,10 +318,7 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
             awaitUp(name);
         }
 
-        /**
-         * Binds the listen port. If it is in use, a newly created interface (one without a key) is deleted, and an
-         * existing interface reverts to its previous port.
-         */
+        /** Binds the listen port. If it is in use, deletes a new interface, or restores an existing one's port. */
         @Override
         public void setListenPort(NetworkChange.SetListenPort change) {
             String name = names.get(change.slot());
@@ -363,23 +339,19 @@ abstract sealed class AbstractWireGuardBackend implements WireGuardBackend
                     + ": port is in use; stop the program that uses it, or choose a different port for this node");
         }
 
-        /**
-         * Sets the private key together with as many peers as fit into one request, then adds the remaining peers.
-         * After a crash in between, the restarted agent adds them.
-         */
+        /** Sets the private key with as many peers as fit into one request, then adds the remaining peers. */
         @Override
         public void setPrivateKey(NetworkChange.SetPrivateKey change) {
             ownKeys.add(change.key().publicKey());
             List<NetworkChange> peers = new ArrayList<>();
             change.peers().forEach(peer -> peers.add(new NetworkChange.AddPeer(change.slot(), peer)));
-            int firstBatchSize = peers.isEmpty()
+            int batchSize = peers.isEmpty()
                     ? 0
                     : nextBatch(peers, 0, NetworkChange.PeerChange.class).size();
-            List<PeerConfig> initialPeers = change.peers().subList(0, firstBatchSize);
-            reset(
-                    names.get(change.slot()),
-                    new NetworkChange.SetPrivateKey(change.slot(), change.key(), change.listenPort(), initialPeers));
-            apply(peers.subList(firstBatchSize, peers.size()));
+            List<PeerConfig> initialPeers = change.peers().subList(0, batchSize);
+            var first = new NetworkChange.SetPrivateKey(change.slot(), change.key(), change.listenPort(), initialPeers);
+            reset(names.get(change.slot()), first);
+            apply(peers.subList(batchSize, peers.size()));
         }
 
         @Override

@@ -13,11 +13,6 @@ record InterfaceNames(String main, String spare) {
     private static final Pattern VALID_NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_=+.-]{0,14}");
     private static final Pattern TRAILING_NUMBER = Pattern.compile("[0-9]+$");
 
-    /**
-     * Derives the spare interface name from the main one.
-     *
-     * @throws IllegalArgumentException if either name is invalid
-     */
     static InterfaceNames of(String main) {
         Matcher number = TRAILING_NUMBER.matcher(main);
         String spare = main + "1";

@@ -4,7 +4,6 @@ import io.wgfabric.agent.routing.Iproute2Client;
 import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.agent.system.SecretBuffer;
 import io.wgfabric.agent.wireguard.NetworkChange;
-import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -69,17 +68,18 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
     @Override
     void reset(String name, NetworkChange.SetPrivateKey change) {
         byte[] config = WgToolCodec.encodeReset(change);
+        runAndWipe(List.of("wg", "setconf", name, STDIN), config, "cannot set the private key of " + name);
+    }
+
+    private void runAndWipe(List<String> command, byte[] secretInput, String errorMessage) {
         try {
-            Iproute2Client.checkSuccess(
-                    runner.run(List.of("wg", "setconf", name, STDIN), config), "cannot set the private key of " + name);
+            Iproute2Client.checkSuccess(runner.run(command, secretInput), errorMessage);
         } finally {
-            Arrays.fill(config, (byte) 0);
+            Arrays.fill(secretInput, (byte) 0);
         }
     }
 
-    /**
-     * Adds new peers with {@code wg addconf}. Other changes use command-line arguments, which never contain secrets.
-     */
+    /** Adds peers with {@code wg addconf}. Other changes use command-line arguments, which never contain secrets. */
     @Override
     void changePeers(String name, List<NetworkChange.PeerChange> changes) {
         PeerBatch batch = new PeerBatch(name);
@@ -105,25 +105,16 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
             this.name = name;
         }
 
-        /**
-         * Applies the pending changes. Additions and updates are never pending together, which preserves their order.
-         */
+        /** Applies the pending peer changes. Additions and updates are never both pending, to preserve their order. */
         void flush() {
             if (!pendingConfig.isEmpty()) {
-                run(List.of("wg", "addconf", name, STDIN), pendingConfig.drainOrThrow(), "cannot add peers to " + name);
+                byte[] config = pendingConfig.drainOrThrow();
+                runAndWipe(List.of("wg", "addconf", name, STDIN), config, "cannot add peers to " + name);
             }
             if (!pendingArgs.isEmpty()) {
                 pendingArgs.addAll(0, List.of("wg", "set", name));
                 Iproute2Client.checkSuccess(runner.run(pendingArgs, new byte[0]), "cannot update the peers of " + name);
                 pendingArgs.clear();
-            }
-        }
-
-        private void run(List<String> command, byte[] input, String errorMessage) {
-            try {
-                Iproute2Client.checkSuccess(runner.run(command, input), errorMessage);
-            } finally {
-                Arrays.fill(input, (byte) 0);
             }
         }
 
@@ -147,12 +138,12 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
         /** Sets all allowed IPs of the peer, because not every version of {@code wg} can add them incrementally. */
         @Override
         public void addAllowedIps(NetworkChange.AddAllowedIps change) {
-            appendPeerArgs(change.key(), "allowed-ips", join(change.allowedIps()));
+            appendPeerArgs(change.key(), "allowed-ips", WgToolCodec.join(change.allowedIps()));
         }
 
         @Override
         public void replaceAllowedIps(NetworkChange.ReplaceAllowedIps change) {
-            appendPeerArgs(change.key(), "allowed-ips", join(change.allowedIps()));
+            appendPeerArgs(change.key(), "allowed-ips", WgToolCodec.join(change.allowedIps()));
         }
 
         @Override
@@ -165,26 +156,18 @@ final class KernelWireGuardBackend extends AbstractWireGuardBackend {
             appendPeerArgs(change.key(), "persistent-keepalive", Integer.toString(change.seconds()));
         }
 
-        /**
-         * Sets one peer's PSK with a separate {@code wg} command that reads the key from standard input. A
-         * configuration file would also replace the allowed IPs.
-         */
+        /** Passes the PSK on standard input, because a configuration file would also replace the allowed IPs. */
         @Override
         public void setPresharedKey(NetworkChange.SetPresharedKey change) {
             flush();
-            run(
-                    List.of("wg", "set", name, "peer", change.key().toString(), "preshared-key", STDIN),
-                    change.presharedKey().secretBase64(),
-                    "cannot set a peer's PSK on " + name);
+            List<String> command =
+                    List.of("wg", "set", name, "peer", change.key().toString(), "preshared-key", STDIN);
+            runAndWipe(command, change.presharedKey().secretBase64(), "cannot set a peer's PSK on " + name);
         }
 
         @Override
         public void removePeer(NetworkChange.RemovePeer change) {
             appendPeerArgs(change.key(), "remove");
-        }
-
-        private String join(Set<Prefix> prefixes) {
-            return WgToolCodec.join(prefixes);
         }
     }
 }

@@ -26,14 +26,11 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes and parses messages of userspace WireGuard's configuration protocol, UAPI (wireguard.com/xplatform). As a
- * visitor, it encodes peer changes into one transaction.
- */
+/** Encodes and parses UAPI, the configuration protocol of userspace WireGuard (wireguard.com/xplatform). */
 final class UapiCodec implements NetworkChange.PeerVisitor {
     private static final HexFormat HEX = HexFormat.of();
     private static final byte[] PRIVATE_KEY = ascii("private_key=");
-    private static final byte[] PEER = "\npublic_key=".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] PEER = ascii("\npublic_key=");
     private static final byte[] PRESHARED_KEY = ascii("\npreshared_key=");
 
     private static final String ERRNO = "errno=";
@@ -141,18 +138,13 @@ final class UapiCodec implements NetworkChange.PeerVisitor {
         appendLine("remove", true);
     }
 
-    /**
-     * Returns the {@code errno=} value that ends a response: 0 on success, the system's error number on failure, or -1
-     * if the response is truncated.
-     */
+    /** Returns the error number that ends a UAPI response: 0 on success, or -1 if the response is truncated. */
     static int errno(byte[] response) {
         int from = Math.max(0, response.length - ERRNO_BYTES);
         String end = new String(response, from, response.length - from, StandardCharsets.US_ASCII);
         int start = end.lastIndexOf(ERRNO);
-        return start < 0
-                ? -1
-                : Math.abs(
-                        Integer.parseInt(end.substring(start + ERRNO.length()).trim()));
+        String number = start < 0 ? null : end.substring(start + ERRNO.length()).trim();
+        return number == null ? -1 : Math.abs(Integer.parseInt(number));
     }
 
     /**
@@ -214,8 +206,7 @@ final class UapiCodec implements NetworkChange.PeerVisitor {
     /** Returns a copy of the response with only the given peers, and zeroes the original. */
     static byte[] filterPeers(byte[] response, Set<PublicKey> keys) {
         Set<ByteBuffer> hexKeys = new HashSet<>();
-        keys.forEach(
-                key -> hexKeys.add(ByteBuffer.wrap(HEX.formatHex(key.bytes()).getBytes(StandardCharsets.US_ASCII))));
+        keys.forEach(key -> hexKeys.add(ByteBuffer.wrap(ascii(HEX.formatHex(key.bytes())))));
         SecretBuffer filtered = new SecretBuffer(response.length);
         int digits = 2 * PublicKey.BYTES;
         int from = 0;
@@ -235,9 +226,7 @@ final class UapiCodec implements NetworkChange.PeerVisitor {
         return Objects.requireNonNull(filtered.drain());
     }
 
-    /**
-     * Extracts the PSKs from a response and replaces each with its list index, so that no secret ends up in a string.
-     */
+    /** Extracts the PSKs from a response and replaces each with its index, so that no string holds a secret. */
     private static List<PresharedKey> extractPresharedKeys(byte[] response) {
         int digits = 2 * PresharedKey.BYTES;
         List<PresharedKey> keys = new ArrayList<>();
@@ -275,7 +264,6 @@ final class UapiCodec implements NetworkChange.PeerVisitor {
         return text.indexOf('/') < 0 ? Address.parse(text).toPrefix() : Prefix.parse(text);
     }
 
-    /** Accumulates the UAPI lines of one peer. */
     private static final class PeerBuilder {
         private final PublicKey key;
         private final Set<Prefix> allowedIps = new TreeSet<>();
@@ -291,11 +279,7 @@ final class UapiCodec implements NetworkChange.PeerVisitor {
             this.key = key;
         }
 
-        /**
-         * Applies one key-value line to the peer.
-         *
-         * @param psks the PSKs, by the index that replaced each of them
-         */
+        /** @param psks the PSKs, by the index that replaced each of them */
         void read(String name, String value, List<PresharedKey> psks) {
             switch (name) {
                 case "allowed_ip" -> allowedIps.add(parsePrefix(value));

@@ -20,20 +20,11 @@ import java.util.concurrent.TimeUnit;
  * request uses its own connection and timeout. Requests and responses may contain private keys, which the caller must
  * zero.
  */
-final class UapiSocket {
+record UapiSocket(Path path, Duration timeout) {
     private static final int MAX_RESPONSE_BYTES = 64 << 20;
     private static final byte[] END = "\n\n".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] GET = "get=1\n\n".getBytes(StandardCharsets.US_ASCII);
 
-    private final Path path;
-    private final Duration timeout;
-
-    UapiSocket(Path path, Duration timeout) {
-        this.path = path;
-        this.timeout = timeout;
-    }
-
-    /** Returns whether a process is listening on the socket. */
     boolean isListening() {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             return channel.connect(UnixDomainSocketAddress.of(path));
@@ -47,11 +38,7 @@ final class UapiSocket {
         return request(GET);
     }
 
-    /**
-     * Sends a request and returns the response, which ends with {@code errno}.
-     *
-     * @param request the complete request, including the terminating empty line
-     */
+    /** Sends a UAPI request, which must end with an empty line, and returns the response. */
     byte[] request(byte[] request) {
         long deadline = System.nanoTime() + timeout.toNanos();
         SecretBuffer response = new SecretBuffer(MAX_RESPONSE_BYTES);

@@ -37,16 +37,12 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
     private static final Path SOCKET_DIRECTORY = Path.of("/var/run/wireguard");
     private static final int EADDRINUSE = 98;
 
-    /**
-     * The startup timeout of a WireGuard process. It is generous because the kernel creates interfaces one at a time:
-     * with a hundred nodes starting on one host, deleting and retrying slow ones would delay them all.
-     */
+    /** How long a WireGuard process may take to start. Generous, as the kernel creates interfaces one at a time. */
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
     /** The interval between checks that the interface of an unresponsive process still exists. */
     private static final Duration INTERFACE_CHECK_INTERVAL = Duration.ofMillis(500);
 
-    /** The time to wait for a WireGuard process to exit. */
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(5);
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -115,10 +111,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         }
     }
 
-    /**
-     * Throws if another process serves an interface of this name. Waits briefly, because the process of a just-deleted
-     * interface needs a moment to exit and remove its socket.
-     */
+    /** Throws if another process serves an interface of this name, after giving it a moment to exit. */
     private static void requireSocketUnused(String name) {
         if (!pollUntil(EXIT_TIMEOUT, () -> !socket(name).isListening())) {
             throw new NetworkConfigException("another process is listening at " + socketPath(name)
@@ -148,18 +141,12 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         awaitReady(name);
     }
 
-    /**
-     * Returns the file that records the running process's version, which may differ from the installed one after an
-     * upgrade.
-     */
+    /** Returns the file that records the running WireGuard process's version, which outlives a package upgrade. */
     private static Path versionFile(String name) {
         return SOCKET_DIRECTORY.resolve(name + ".version");
     }
 
-    /**
-     * Waits until the interface's WireGuard process responds. Its socket exists before it is ready, and it may still
-     * exit for lack of resources, which deletes the interface.
-     */
+    /** Waits until the interface's WireGuard process responds. Its socket exists before it is ready. */
     private void awaitReady(String name) {
         long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
         while (!pollUntil(INTERFACE_CHECK_INTERVAL, () -> isReady(name))) {
@@ -184,10 +171,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         }
     }
 
-    /**
-     * Returns the command that starts a WireGuard process in its own session, isolated from signals to the terminal or
-     * the service's process group.
-     */
+    /** Returns the command that starts WireGuard in its own session, out of reach of signals to the agent. */
     private List<String> startCommand(String name) {
         return ProcessRunner.locate("setsid") == null
                 ? List.of(implementation, name)
@@ -219,10 +203,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         }
     }
 
-    /**
-     * Waits until the WireGuard process has noticed that the link is up and has bound a port of its own choice. It does
-     * not report bind failures before that.
-     */
+    /** Waits until the WireGuard process has bound a port. It does not report bind failures before that. */
     @Override
     void awaitUp(String name) {
         if (!pollUntil(START_TIMEOUT, () -> readState(name).listenPort() != 0)) {
@@ -283,10 +264,7 @@ final class UserspaceWireGuardBackend extends AbstractWireGuardBackend {
         }
     }
 
-    /**
-     * Returns the version of wireguard-go, or an empty string for other implementations, which might treat
-     * {@code --version} as an interface name.
-     */
+    /** Returns the version of wireguard-go, or an empty string for programs that may lack {@code --version}. */
     static String version(ProcessRunner runner, String implementation) {
         if (!Path.of(implementation).endsWith(DEFAULT_IMPLEMENTATION)
                 && !implementation.equals(WireGuardBackendFactory.WIREGUARD_GO_2022)) {

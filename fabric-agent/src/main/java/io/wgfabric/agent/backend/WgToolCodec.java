@@ -26,21 +26,14 @@ final class WgToolCodec {
     private static final String NONE = "(none)";
     private static final int PEER_COLUMNS = 8;
 
-    /**
-     * The maximum size, in bytes, of a configuration passed to {@code wg}. It exceeds the batch size of
-     * {@link AbstractWireGuardBackend}.
-     */
+    /** The maximum size of a configuration passed to {@code wg}. */
     private static final int MAX_BYTES = 1 << 20;
 
-    /** The length of a Base64-encoded key. */
     private static final int KEY_CHARACTERS = 44;
 
     private WgToolCodec() {}
 
-    /**
-     * Returns the configuration file that sets a private key and replaces all peers. It includes the listen port, which
-     * {@code wg} would otherwise change.
-     */
+    /** Returns a {@code wg} configuration that sets the private key, keeps the listen port and replaces all peers. */
     static byte[] encodeReset(NetworkChange.SetPrivateKey change) {
         SecretBuffer config = newConfigBuffer()
                 .append("[Interface]\nPrivateKey = ")
@@ -76,10 +69,7 @@ final class WgToolCodec {
         return prefixes.stream().map(Prefix::toString).collect(Collectors.joining(","));
     }
 
-    /**
-     * Parses the output of {@code wg show … dump}. The private key and the PSKs are overwritten before the dump is
-     * converted to a string.
-     */
+    /** Parses the output of {@code wg show … dump}, overwriting its secrets so that no string holds them. */
     static WireGuardState parse(byte[] dump) {
         return parse(dump, null);
     }

@@ -62,12 +62,9 @@ public final class WireGuardBackendFactory {
      * The WireGuard-related programs and features that are available on this host.
      *
      * @param hasIp whether iproute2 is installed
-     * @param hasWg whether wireguard-tools is installed
-     * @param hasKernelSupport whether the kernel supports WireGuard, as far as this process can determine
      * @param implementation the userspace implementation to fall back to
      * @param hasUserspace whether that implementation is installed
      * @param version its version, such as {@code v0.0.20230223}; empty if unknown
-     * @param hasTun whether the TUN device exists
      * @param hasIpv6 whether the host has an IPv6 underlay address
      * @param hasSecondaryAddress whether an interface has a secondary IPv4 address, such as a floating IP
      */
@@ -82,10 +79,7 @@ public final class WireGuardBackendFactory {
             boolean hasIpv6,
             boolean hasSecondaryAddress) {}
 
-    /**
-     * Detects this host's WireGuard support for a node with the given interface, which need not exist. Blocks like
-     * {@link WireGuardBackend}.
-     */
+    /** Detects this host's WireGuard support. The interface need not exist. Blocks while it runs programs. */
     public static HostCapabilities detectCapabilities(String interfaceName) {
         return detectCapabilities(interfaceName, selectImplementation(interfaceName));
     }
@@ -93,16 +87,15 @@ public final class WireGuardBackendFactory {
     static HostCapabilities detectCapabilities(String interfaceName, String implementation) {
         boolean hasIp = ProcessRunner.locate("ip") != null;
         boolean hasUserspace = ProcessRunner.locate(implementation) != null;
+        ProcessRunner runner = new ProcessRunner(List.of());
         return new HostCapabilities(
                 hasIp,
                 ProcessRunner.locate("wg") != null,
-                hasIp
-                        && hasKernelSupport(
-                                InterfaceNames.of(interfaceName), new Iproute2Client(new ProcessRunner(List.of()))),
+                hasIp && hasKernelSupport(InterfaceNames.of(interfaceName), new Iproute2Client(runner)),
                 implementation,
                 hasUserspace,
                 hasUserspace
-                        ? UserspaceWireGuardBackend.version(new ProcessRunner(List.of()), implementation)
+                        ? UserspaceWireGuardBackend.version(runner, implementation)
                                 .strip()
                         : "",
                 Files.exists(TUN_DEVICE),
@@ -138,12 +131,7 @@ public final class WireGuardBackendFactory {
         return names;
     }
 
-    /**
-     * Opens the backend for the device interface, like {@link #open(String, Set)}. Devices know a single gateway
-     * address, which may float to this host at any time.
-     *
-     * @param interfaceName the name of the node's main interface
-     */
+    /** Opens the backend for the interface on which a gateway serves devices, given its main interface's name. */
     public static WireGuardBackend openForDevices(String interfaceName, Set<PublicKey> ownKeys) {
         return open(deviceInterface(interfaceName), ownKeys, List.of(), selectImplementation(() -> true));
     }
@@ -157,11 +145,6 @@ public final class WireGuardBackendFactory {
         return selectImplementation(() -> hasIpv6(interfaceName) || hasSecondaryAddress(interfaceName));
     }
 
-    /**
-     * Returns the userspace implementation to run.
-     *
-     * @param prefer2022 whether {@link #WIREGUARD_GO_2022} suits this host better
-     */
     private static String selectImplementation(BooleanSupplier prefer2022) {
         String configured = System.getenv(UserspaceWireGuardBackend.IMPLEMENTATION_VARIABLE);
         if (configured != null && !configured.isBlank()) {
@@ -177,10 +160,10 @@ public final class WireGuardBackendFactory {
         try {
             return NetworkInterface.networkInterfaces()
                     .filter(link -> !overlayInterfaces.contains(link.getName()))
-                    .anyMatch(link -> link.inetAddresses()
-                                    .filter(Inet4Address.class::isInstance)
-                                    .count()
-                            > 1);
+                    .map(link -> link.inetAddresses()
+                            .filter(Inet4Address.class::isInstance)
+                            .count())
+                    .anyMatch(count -> count > 1);
         } catch (SocketException e) {
             return false;
         }
@@ -227,10 +210,7 @@ public final class WireGuardBackendFactory {
         return backend;
     }
 
-    /**
-     * Returns whether to use kernel WireGuard. Existing interfaces keep their implementation; the probe decides only
-     * for new ones.
-     */
+    /** Returns whether to use kernel WireGuard. Existing interfaces keep their implementation. */
     private static boolean shouldUseKernel(InterfaceNames names, Iproute2Client iproute, Set<String> existing) {
         boolean kernel = canCreateKernelLink(names, iproute);
         for (String name : List.of(names.main(), names.spare())) {

@@ -27,9 +27,8 @@ import tools.jackson.core.JacksonException;
  */
 public final class ControlClient {
     /**
-     * How long the client keeps using the longer connect timeout after a connection attempt has timed out. An abandoned
-     * TLS handshake still costs the manager CPU, so agents that reconnect together with short timeouts would keep it
-     * busy without progress.
+     * How long the client uses the longer connect timeout after a timeout. Abandoned TLS handshakes cost the manager
+     * CPU, so agents that reconnect together with short timeouts would keep it busy without progress.
      */
     private static final Duration SLOW_MODE_DURATION = Duration.ofSeconds(30);
 
@@ -52,10 +51,7 @@ public final class ControlClient {
     private final ManagerAddressList managers;
     private volatile HttpClientPool clients;
 
-    /**
-     * The {@link System#nanoTime} of the last connect timeout that left no manager reachable, or null if there was
-     * none.
-     */
+    /** The {@link System#nanoTime} of the last connect timeout that left no manager reachable. */
     private volatile @Nullable Long slowSince;
 
     private final @Nullable String bearer;
@@ -64,10 +60,7 @@ public final class ControlClient {
     /** The manager that served the latest {@link #openStream}, or empty before the first call. */
     private volatile String streamManager = "";
 
-    /**
-     * The number of failed requests to managers other than the preferred one. Each failure moves on to the next
-     * manager.
-     */
+    /** The number of failed {@link #sendToSecondary} requests. Each failure moves on to the next manager. */
     private final AtomicInteger secondaryFailures = new AtomicInteger();
 
     /**
@@ -131,11 +124,7 @@ public final class ControlClient {
         return managers.underlay();
     }
 
-    /**
-     * Sets the managers' overlay addresses, which are tried when no underlay address responds.
-     *
-     * @param addresses the managers' overlay addresses, for a client that is on the overlay
-     */
+    /** Sets the managers' overlay addresses, which are tried when no underlay address responds. */
     public void setOverlayAddresses(List<String> addresses) {
         managers.setOverlay(addresses);
     }
@@ -177,15 +166,8 @@ public final class ControlClient {
             @Nullable Object body,
             Class<T> responseType,
             Duration timeout) {
-        return execute(
-                clients.get(false),
-                manager,
-                method,
-                path,
-                body,
-                responseType,
-                UUID.randomUUID().toString(),
-                timeout);
+        String requestId = UUID.randomUUID().toString();
+        return execute(clients.get(false), manager, method, path, body, responseType, requestId, timeout);
     }
 
     private <T> T call(
@@ -289,8 +271,8 @@ public final class ControlClient {
             for (String manager : managers.inOrder()) {
                 HttpClient client = clients.get(longTimeout);
                 try {
-                    HttpRequest request = request(
-                                    manager, path, UUID.randomUUID().toString())
+                    String requestId = UUID.randomUUID().toString();
+                    HttpRequest request = request(manager, path, requestId)
                             .timeout(RESPONSE_TIMEOUT)
                             .build();
                     HttpResponse<InputStream> response = sendForStream(client, manager, request);
@@ -328,24 +310,18 @@ public final class ControlClient {
         return bearer == null ? builder : builder.header("Authorization", "Bearer " + bearer);
     }
 
-    /**
-     * Returns the manager addresses most recently sent in a response to an operator, or an empty list if there were
-     * none.
-     */
+    /** Returns the manager addresses from the latest {@link #MANAGERS_HEADER}, or an empty list. */
     public List<String> advertisedManagers() {
         return advertisedManagers.isEmpty() ? List.of() : List.of(advertisedManagers.split(",", -1));
     }
 
     private HttpRequest request(
             String manager, String method, String path, @Nullable Object body, String requestId, Duration timeout) {
+        var content = body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(JsonRecordCodec.write(body));
         return request(manager, path, requestId)
                 .timeout(timeout)
                 .header("Content-Type", "application/json")
-                .method(
-                        method,
-                        body == null
-                                ? BodyPublishers.noBody()
-                                : BodyPublishers.ofByteArray(JsonRecordCodec.write(body)))
+                .method(method, content)
                 .build();
     }
 

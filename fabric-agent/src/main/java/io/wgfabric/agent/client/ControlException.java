@@ -27,9 +27,7 @@ public final class ControlException extends RuntimeException {
     private static final int TOO_MANY_REQUESTS = 429;
     private static final int SERVICE_UNAVAILABLE = 503;
 
-    /**
-     * The JDK's message for a connection closed during the TLS handshake, when it does not throw {@link EOFException}.
-     */
+    /** The JDK's message for a connection that was closed during the TLS handshake. */
     private static final String HANDSHAKE_TERMINATED = "Remote host terminated the handshake";
 
     /** The status code used when no manager responded. */
@@ -94,33 +92,22 @@ public final class ControlException extends RuntimeException {
     static ControlException unreachable(String manager, IOException e) {
         if (hasCause(e, SSLHandshakeException.class)
                 && (hasCause(e, EOFException.class) || rootMessage(e).equals(HANDSHAKE_TERMINATED))) {
+            String advice = "it is shutting down or has too many connections; try again";
             return new ControlException(
-                    UNREACHABLE,
-                    "unreachable",
-                    "manager " + manager
-                            + " closed the connection: it is shutting down or has too many connections; try again",
-                    e);
+                    UNREACHABLE, "unreachable", "manager " + manager + " closed the connection: " + advice, e);
         }
         if (hasCause(e, SSLHandshakeException.class)) {
-            return new ControlException(
-                    UNREACHABLE,
-                    "untrusted",
-                    "manager " + manager + " does not belong to this cluster: " + rootMessage(e),
-                    e);
+            String message = "manager " + manager + " does not belong to this cluster: " + rootMessage(e);
+            return new ControlException(UNREACHABLE, "untrusted", message, e);
         }
         if (hasCause(e, ConnectException.class) || e instanceof HttpConnectTimeoutException) {
-            return new ControlException(
-                    UNREACHABLE,
-                    "unreachable",
-                    "cannot connect to manager " + manager + "; check that it is running and that its port is open",
-                    e);
+            String message =
+                    "cannot connect to manager " + manager + "; check that it is running and that its port is open";
+            return new ControlException(UNREACHABLE, "unreachable", message, e);
         }
-        return new ControlException(
-                UNREACHABLE,
-                NO_RESPONSE,
-                "no response from manager " + manager + " (" + rootMessage(e)
-                        + "); the request may have been applied: check the result, or retry",
-                e);
+        String message = "no response from manager " + manager + " (" + rootMessage(e)
+                + "); the request may have been applied: check the result, or retry";
+        return new ControlException(UNREACHABLE, NO_RESPONSE, message, e);
     }
 
     private static boolean hasCause(Throwable thrown, Class<? extends Throwable> type) {
@@ -149,10 +136,7 @@ public final class ControlException extends RuntimeException {
         return request;
     }
 
-    /**
-     * Returns the state version on which the manager based its decision, or {@link StateVersion#NONE} if it reported
-     * none.
-     */
+    /** Returns the version of the cluster state on which the manager decided, or {@link StateVersion#NONE}. */
     public StateVersion asOf() {
         return asOf;
     }
@@ -191,9 +175,7 @@ public final class ControlException extends RuntimeException {
                 || slug.equals(NO_RESPONSE);
     }
 
-    /**
-     * Returns whether a manager rejected the request permanently. Rate limiting (429) is temporary and does not count.
-     */
+    /** Returns whether a manager rejected the request permanently, unlike rate limiting (429). */
     public boolean isRejection() {
         return status >= 400 && status < 500 && status != TOO_MANY_REQUESTS;
     }

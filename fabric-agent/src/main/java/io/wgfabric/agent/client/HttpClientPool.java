@@ -9,18 +9,14 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the HTTP clients that connect to managers with one client certificate. There is one with a short connect
- * timeout and one with a long one. The latter is created lazily, because it has its own threads and few nodes need it.
- * Thread-safe.
+ * Holds two HTTP clients for the managers, one with a short and one with a long connect timeout. Both are created on
+ * first use, because each has its own threads. Thread-safe.
  */
 public final class HttpClientPool {
     /** The connect timeout, including the TLS handshake. Skipping two dead managers takes 3 s. */
     private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1500);
 
-    /**
-     * The longer connect timeout, used after connection attempts to all managers have timed out. A busy manager
-     * handshakes slowly but is better than none.
-     */
+    /** The connect timeout after all managers have timed out. A busy manager is slow, but better than none. */
     private static final Duration LONG_CONNECT_TIMEOUT = Duration.ofSeconds(8);
 
     private final Supplier<SSLContext> tlsSupplier;
@@ -28,11 +24,7 @@ public final class HttpClientPool {
     private @Nullable HttpClient shortTimeoutClient;
     private @Nullable HttpClient longTimeoutClient;
 
-    /**
-     * Creates a pool that builds its HTTP clients on first use.
-     *
-     * @param tlsSupplier called on the first request, so that TLS initialization does not delay the tunnel
-     */
+    /** @param tlsSupplier called on the first request, so that TLS initialization does not delay the tunnel */
     public HttpClientPool(Supplier<SSLContext> tlsSupplier) {
         this.tlsSupplier = tlsSupplier;
     }
@@ -57,10 +49,7 @@ public final class HttpClientPool {
         return longTimeoutClient;
     }
 
-    /**
-     * Discards all connections. The JDK client would otherwise keep using a half-open connection until TCP times out,
-     * which takes about 15 minutes.
-     */
+    /** Discards all connections, which the JDK would keep using for 15 minutes if they are half-open. */
     synchronized void discardAll() {
         shortTimeoutClient = null;
         longTimeoutClient = null;
@@ -78,7 +67,6 @@ public final class HttpClientPool {
         }
     }
 
-    /** Returns whether a request failed with a connect timeout. */
     static boolean isConnectTimeout(ControlException failure) {
         return failure.getCause() instanceof HttpConnectTimeoutException;
     }

@@ -7,10 +7,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The manager addresses ({@code HOST:PORT}) that a {@link ControlClient} tries, ordered so that the last one to respond
- * comes first. Thread-safe.
- */
+/** The manager addresses ({@code HOST:PORT}) to try, starting with the last one that responded. Thread-safe. */
 final class ManagerAddressList {
     /** How long an overlay address stays preferred before the underlay addresses are tried first again. */
     private static final Duration OVERLAY_PREFERENCE_TTL = Duration.ofMinutes(1);
@@ -20,7 +17,6 @@ final class ManagerAddressList {
     /** The managers' overlay addresses, used when no underlay address responds, such as after an address change. */
     private volatile List<String> overlay = List.of();
 
-    /** The overlay address that last responded, and when it became preferred. */
     private volatile @Nullable OverlayPreference overlayPreference;
 
     private record OverlayPreference(String manager, long sinceNanos) {
@@ -29,11 +25,6 @@ final class ManagerAddressList {
         }
     }
 
-    /**
-     * Creates a list of the given underlay addresses.
-     *
-     * @param managers must not be empty
-     */
     ManagerAddressList(List<String> managers) {
         if (managers.isEmpty()) {
             throw new IllegalArgumentException("no manager addresses are configured");
@@ -62,7 +53,6 @@ final class ManagerAddressList {
         }
     }
 
-    /** Returns all addresses in the order in which to try them. */
     List<String> inOrder() {
         List<String> overlayAddresses = overlay;
         if (overlayAddresses.isEmpty()) {
@@ -96,7 +86,6 @@ final class ManagerAddressList {
         }
     }
 
-    /** Moves a manager to the end of the list. */
     synchronized void demote(String manager) {
         OverlayPreference preference = overlayPreference;
         if (preference != null && preference.manager().equals(manager)) {

@@ -34,30 +34,19 @@ public final class NetmapStreamClient implements AutoCloseable {
     public static final Duration MIN_BACKOFF = Duration.ofMillis(100);
     public static final Duration MAX_BACKOFF = Duration.ofSeconds(3);
 
-    /**
-     * The maximum reconnect delay while this node is quarantined. Every request is then rejected, and a slower recovery
-     * is acceptable.
-     */
+    /** The maximum reconnect delay while this node is quarantined and every request is rejected. */
     static final Duration MAX_QUARANTINE_BACKOFF = Duration.ofSeconds(30);
 
     private static final Logger LOGGER = System.getLogger(NetmapStreamClient.class.getName());
 
     /** Receives the events of the netmap stream. Called on the watch thread. */
     public interface Listener {
-        /**
-         * Returns the query string that describes the node's current netmap, so that only newer changes are sent. May
-         * be empty.
-         */
+        /** Returns the query string that tells the manager which netmap the node already has. May be empty. */
         String query();
 
-        /** Called when a stream has been opened. */
         void onOpen();
 
-        /**
-         * Called with a full netmap that has not been verified yet.
-         *
-         * @return true to continue the stream, false to open a new one
-         */
+        /** Called with a full netmap that has not been verified yet. Returns whether to continue the stream. */
         boolean onNetmap(SignedNetmap signed);
 
         /** Called with a raw delta line that has not been verified yet. Returns whether to continue the stream. */
@@ -85,11 +74,9 @@ public final class NetmapStreamClient implements AutoCloseable {
             @Nullable Long epoch,
             @Nullable Long revision) {
         StateVersion asOf() {
-            Long epochValue = epoch;
-            Long revisionValue = revision;
-            return epochValue == null || revisionValue == null
+            return epoch == null || revision == null
                     ? StateVersion.NONE
-                    : new StateVersion(epochValue, new Revision(revisionValue));
+                    : new StateVersion(epoch, new Revision(revision));
         }
     }
 
@@ -102,10 +89,7 @@ public final class NetmapStreamClient implements AutoCloseable {
     private volatile @Nullable InputStream activeStream;
     private final AtomicLong streamCount = new AtomicLong();
 
-    /**
-     * Whether the reader thread is waiting for a stream to open. It may be interrupted only then. Guarded by
-     * {@code this}.
-     */
+    /** Whether the reader thread is opening a stream, and so may be interrupted. Guarded by {@code this}. */
     private boolean connecting;
 
     public NetmapStreamClient(ControlClient client, Listener listener) {
@@ -155,10 +139,8 @@ public final class NetmapStreamClient implements AutoCloseable {
                     boolean quarantined = listener.onRejected(e.slug(), String.valueOf(e.getMessage()), e.asOf());
                     maxBackoff = quarantined ? MAX_QUARANTINE_BACKOFF : MAX_BACKOFF;
                 } else {
-                    LOGGER.log(
-                            Level.DEBUG,
-                            "Cannot open a watch stream to any manager to receive configuration updates: {0}",
-                            e.getMessage());
+                    String message = "Cannot open a watch stream to any manager to receive configuration updates: {0}";
+                    LOGGER.log(Level.DEBUG, message, e.getMessage());
                 }
             } catch (IOException | RuntimeException e) {
                 // The node gets no updates without a watch, so reconnect regardless of what this manager sent.
@@ -193,10 +175,7 @@ public final class NetmapStreamClient implements AutoCloseable {
         return doubled.compareTo(maxBackoff) < 0 ? doubled : maxBackoff;
     }
 
-    /**
-     * Reads netmap updates from the stream and passes them to the listener. Returns true if it ended normally, or false
-     * if the listener rejected an update.
-     */
+    /** Passes netmap updates to the listener until the stream ends. Returns false if the listener rejects one. */
     private boolean read(InputStream stream) throws IOException {
         BufferedReader lines = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
         String text = lines.readLine();
@@ -264,15 +243,14 @@ public final class NetmapStreamClient implements AutoCloseable {
             }
         }
         LockSupport.unpark(reader);
-        InputStream stream = activeStream;
-        if (stream != null) {
-            closeQuietly(stream);
-        }
+        closeQuietly(activeStream);
     }
 
-    private static void closeQuietly(InputStream stream) {
+    private static void closeQuietly(@Nullable InputStream stream) {
         try {
-            stream.close();
+            if (stream != null) {
+                stream.close();
+            }
         } catch (IOException e) {
             LOGGER.log(Level.DEBUG, "Failed to close the watch stream: {0}", e.getMessage());
         }
@@ -281,10 +259,7 @@ public final class NetmapStreamClient implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        InputStream stream = activeStream;
-        if (stream != null) {
-            closeQuietly(stream);
-        }
+        closeQuietly(activeStream);
         LockSupport.unpark(reader);
         LockSupport.unpark(watchdog);
     }

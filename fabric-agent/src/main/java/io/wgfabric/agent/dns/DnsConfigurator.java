@@ -31,11 +31,7 @@ public final class DnsConfigurator {
     private static final int DNS_PORT = 53;
     private static final long RETRY_NANOS = Duration.ofSeconds(15).toNanos();
 
-    /**
-     * The settings with which the agent's DNS server is registered with the host's resolver.
-     *
-     * @param interfaceIndex the interface index; a resolver drops its settings when the interface is recreated
-     */
+    /** The settings given to the host's resolver, which drops them when the interface's index changes. */
     private record ResolverRegistration(HostResolver resolver, int interfaceIndex, List<String> domains) {}
 
     private final String interfaceName;
@@ -52,11 +48,7 @@ public final class DnsConfigurator {
     private long lastAttemptNanos;
     private boolean enabled;
 
-    /**
-     * Creates a DNS configurator for the named overlay interface.
-     *
-     * @param interfaceName null if the application manages the tunnel and DNS itself
-     */
+    /** @param interfaceName the overlay interface, or null if the application manages the tunnel and DNS itself */
     public DnsConfigurator(@Nullable String interfaceName) {
         this.interfaceName = String.valueOf(interfaceName);
         managesHostDns = interfaceName != null && !HostsFile.isShared();
@@ -96,10 +88,7 @@ public final class DnsConfigurator {
         }
     }
 
-    /**
-     * Updates the DNS names after a netmap change that affects no other DNS setting. Nothing else may have changed
-     * since {@link #reconcile}.
-     */
+    /** Updates only the node names. No other DNS setting may have changed since {@link #reconcile}. */
     public void updateNames(Netmap netmap) {
         hostsFile.update(enabled ? netmap : null);
         DnsServer.DnsConfig previous = config;
@@ -108,10 +97,7 @@ public final class DnsConfigurator {
         }
     }
 
-    /**
-     * Serves DNS to devices while this node is a gateway. Devices send all queries here, so other names are forwarded
-     * to the host's DNS servers.
-     */
+    /** Serves DNS to devices while this node is a gateway, forwarding other names to the host's DNS servers. */
     private void serveDevices(Netmap netmap, Netmap.Member self) throws IOException {
         GatewaySettings gateways = self.isGateway() ? netmap.gateways() : null;
         Address address = gateways == null ? null : gateways.addresses().get(0);
@@ -169,11 +155,8 @@ public final class DnsConfigurator {
             if (desired.domains().isEmpty()) {
                 unregister(desired.resolver());
             } else {
-                desired.resolver()
-                        .register(
-                                interfaceName,
-                                desired.resolver() == HostResolver.RESOLVCONF ? listen(address, DNS_PORT) : server,
-                                desired.domains());
+                Endpoint target = desired.resolver() == HostResolver.RESOLVCONF ? listen(address, DNS_PORT) : server;
+                desired.resolver().register(interfaceName, target, desired.domains());
             }
             lastError = "";
         } catch (IOException | NetworkConfigException e) {
@@ -209,10 +192,7 @@ public final class DnsConfigurator {
         release();
     }
 
-    /**
-     * Stops the DNS servers and leaves the hosts file unchanged. A resolver that finds the port closed falls back to
-     * its next server immediately.
-     */
+    /** Stops the DNS servers and leaves the hosts file unchanged. */
     public void release() {
         servers.values().forEach(DnsServer::close);
         servers.clear();

@@ -9,6 +9,7 @@ import io.wgfabric.core.netmap.Netmap.Member;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -45,10 +46,7 @@ final class DnsResolver {
 
     private final Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT);
 
-    /**
-     * A cache of the hubs' last response to each DNS query, used while no hub responds (RFC 8767). The oldest entry is
-     * evicted first.
-     */
+    /** The hubs' last response to each DNS query, oldest first. Used while no hub responds (RFC 8767). */
     private final Map<Record, Message> staleCache = new LinkedHashMap<>();
 
     private @Nullable Netmap zoneNetmap;
@@ -152,9 +150,9 @@ final class DnsResolver {
             return response;
         }
         Endpoint last = lastFailed;
-        for (Endpoint server : servers.stream()
-                .sorted(Comparator.comparing(endpoint -> endpoint.equals(last)))
-                .toList()) {
+        List<Endpoint> ordered = new ArrayList<>(servers);
+        ordered.sort(Comparator.comparing(endpoint -> endpoint.equals(last)));
+        for (Endpoint server : ordered) {
             SimpleResolver client =
                     new SimpleResolver(new InetSocketAddress(server.address().toInetAddress(), server.port()));
             client.setTimeout(timeout);

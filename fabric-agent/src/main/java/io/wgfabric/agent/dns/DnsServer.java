@@ -45,11 +45,7 @@ public final class DnsServer implements AutoCloseable {
     private static final int BURST_PER_CLIENT = 2_000;
     private static final int QUERIES_PER_SECOND_PER_CLIENT = 200;
 
-    /**
-     * The data from which the DNS server resolves queries.
-     *
-     * @param upstreams the servers for all other names, used if the host sends every query here
-     */
+    /** The netmap from which node names are resolved, and the DNS servers for all other names. */
     public record DnsConfig(Netmap netmap, List<Endpoint> upstreams) {}
 
     private final Address bindAddress;
@@ -62,11 +58,7 @@ public final class DnsServer implements AutoCloseable {
     private final List<Thread> listeners;
     private @Nullable DnsResolver resolver;
 
-    /**
-     * Starts a DNS server on the given endpoint, over UDP and TCP.
-     *
-     * @throws IOException if the port is in use or the address is not assigned to this host
-     */
+    /** Starts a DNS server on the given endpoint, over UDP and TCP. */
     public DnsServer(Endpoint endpoint, Supplier<DnsConfig> config) throws IOException {
         bindAddress = endpoint.address();
         this.config = config;
@@ -149,10 +141,7 @@ public final class DnsServer implements AutoCloseable {
         return gateways != null && gateways.addresses().contains(bindAddress);
     }
 
-    /**
-     * Returns whether a query from another host is allowed. This server must serve spokes or devices, and the client
-     * must be in an overlay address pool and within its rate limit.
-     */
+    /** Returns whether this hub or gateway accepts a DNS query from another overlay host, within its rate limit. */
     private boolean allowRemoteClient(Netmap netmap, Address from) {
         // The limiter treats an IPv6 /64 as one source, so pass the last four bytes as an IPv4 address.
         byte[] bytes = from.bytes();
@@ -196,11 +185,9 @@ public final class DnsServer implements AutoCloseable {
                 if (response.length == 0) {
                     return;
                 }
-                socket.getOutputStream()
-                        .write(ByteBuffer.allocate(2 + response.length)
-                                .putShort((short) response.length)
-                                .put(response)
-                                .array());
+                ByteBuffer frame = ByteBuffer.allocate(2 + response.length);
+                frame.putShort((short) response.length).put(response);
+                socket.getOutputStream().write(frame.array());
             }
         } catch (IOException | CompletionException e) {
             LOGGER.log(Level.TRACE, "DNS connection closed: {0}", e.getMessage());

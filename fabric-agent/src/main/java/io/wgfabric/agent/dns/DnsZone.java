@@ -76,10 +76,8 @@ final class DnsZone {
     }
 
     private void add(Name name, Address address) {
-        add(
-                address.isV4()
-                        ? new ARecord(name, DClass.IN, 0, address.bytes())
-                        : new AAAARecord(name, DClass.IN, 0, address.bytes()));
+        byte[] bytes = address.bytes();
+        add(address.isV4() ? new ARecord(name, DClass.IN, 0, bytes) : new AAAARecord(name, DClass.IN, 0, bytes));
     }
 
     private void add(Record record) {
@@ -92,11 +90,9 @@ final class DnsZone {
     }
 
     /**
-     * Returns the records of a name and type, with a CNAME before its target's records (RFC 1034 section 3.6.2).
+     * Returns the records of a name and type (RFC 1034 section 3.6.2), or null if the name does not exist.
      *
-     * @param requester null for the local host; another node sees only the nodes that the access policy allows it to
-     *     reach
-     * @return null if the name does not exist
+     * @param requester null for the local host; another node sees only the nodes that it may reach
      */
     @Nullable List<Record> find(Name name, int type, @Nullable Member requester) {
         List<Record> candidates = records.get(name);
@@ -126,15 +122,11 @@ final class DnsZone {
         return matches;
     }
 
-    /** Returns the node with the given address, or null if there is none. */
     @Nullable Member nodeAt(Address address) {
         return nodes.get(reverse(address));
     }
 
-    /**
-     * Returns the upstream servers of the longest private domain that contains the name. A parent of the cluster domain
-     * does not apply to cluster names.
-     */
+    /** Returns the DNS servers of the longest matching private domain. Cluster names ignore parent domains. */
     List<Endpoint> upstream(Name name) {
         return upstreams.entrySet().stream()
                 .filter(rule -> name.subdomain(rule.getKey()) && (!owns(name) || owns(rule.getKey())))
@@ -143,10 +135,7 @@ final class DnsZone {
                 .orElse(List.of());
     }
 
-    /**
-     * Returns the hubs' DNS servers, which resolve the nodes missing from a spoke's netmap. Empty unless this node is a
-     * spoke.
-     */
+    /** Returns the hubs' DNS servers, which know the nodes missing from a spoke's netmap. Empty except on a spoke. */
     List<Endpoint> hubs() {
         return netmap.spoke() == null
                 ? List.of()

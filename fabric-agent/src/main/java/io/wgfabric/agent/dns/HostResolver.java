@@ -15,10 +15,7 @@ enum HostResolver {
     RESOLVED,
     /** Split DNS through NetworkManager's dnsmasq. */
     NETWORK_MANAGER,
-    /**
-     * DNS through resolvconf, which supports neither split DNS nor ports. The agent is the first name server, on port
-     * 53, and forwards other queries.
-     */
+    /** resolvconf, which has no split DNS: the agent is the first name server and forwards other queries. */
     RESOLVCONF,
     /** No supported resolver: another program manages {@code /etc/resolv.conf}, so the agent does not change it. */
     NONE;
@@ -66,14 +63,14 @@ enum HostResolver {
                 run("", "resolvectl dnsovertls " + interfaceName + " no");
                 run("", "resolvectl dns " + interfaceName + " " + server);
             }
-            case NETWORK_MANAGER ->
-                configureDnsmasq(
-                        interfaceName,
-                        "server=/" + String.join("/", domains) + "/" + server.address() + "#" + server.port() + "\n");
-            case RESOLVCONF ->
-                run(
-                        "nameserver " + server.address() + "\nsearch " + domains.get(0) + "\n",
-                        "resolvconf -a " + resolvconfEntry(interfaceName));
+            case NETWORK_MANAGER -> {
+                String target = server.address() + "#" + server.port();
+                configureDnsmasq(interfaceName, "server=/" + String.join("/", domains) + "/" + target + "\n");
+            }
+            case RESOLVCONF -> {
+                String entry = "nameserver " + server.address() + "\nsearch " + domains.get(0) + "\n";
+                run(entry, "resolvconf -a " + resolvconfEntry(interfaceName));
+            }
             case NONE -> {}
         }
     }

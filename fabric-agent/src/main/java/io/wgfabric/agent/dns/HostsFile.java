@@ -18,6 +18,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,14 +48,9 @@ final class HostsFile {
     private @Nullable FileStamp lastStamp;
     private String lastError = "";
 
-    /** The modification time and size of the file. */
     private record FileStamp(FileTime modified, long size) {}
 
-    /**
-     * Creates an editor for one interface's block of names in the given hosts file.
-     *
-     * @param shared whether the file is shared with another network namespace
-     */
+    /** @param shared whether the file is shared with another network namespace, and so must not be changed */
     HostsFile(Path file, String interfaceName, boolean shared) {
         this.file = file;
         this.shared = shared;
@@ -76,20 +72,13 @@ final class HostsFile {
             }
             return false;
         } catch (IOException | UnsupportedOperationException e) {
-            LOGGER.log(
-                    Level.WARNING,
-                    "Not updating " + DEFAULT_PATH
-                            + ": cannot determine whether it is shared with another network namespace: "
-                            + e.getMessage());
+            String reason = "cannot determine whether it is shared with another network namespace: " + e.getMessage();
+            LOGGER.log(Level.WARNING, "Not updating " + DEFAULT_PATH + ": " + reason);
             return true;
         }
     }
 
-    /**
-     * Updates the node names in the hosts file to match the netmap.
-     *
-     * @param netmap the source of the names, or null to remove all names
-     */
+    /** Updates the node names in the hosts file to match the netmap, or removes them if it is null. */
     @SuppressWarnings("ReferenceEquality")
     void update(@Nullable Netmap netmap) {
         if (shared) {
@@ -128,10 +117,7 @@ final class HostsFile {
         return new FileStamp(Files.getLastModifiedTime(file), Files.size(file));
     }
 
-    /**
-     * Writes the block of node names into the hosts file in place, because a container cannot replace that file. The
-     * text before the block is not rewritten.
-     */
+    /** Writes the node names into the hosts file in place, because a container cannot replace that file. */
     private void write() throws IOException {
         if (Files.size(file) > MAX_BYTES) {
             throw new IOException("file is larger than " + (MAX_BYTES >> 20) + " MiB");
@@ -160,23 +146,12 @@ final class HostsFile {
         return lines(netmap, new IdentityHashMap<>());
     }
 
-    /**
-     * Returns one hosts file line per address, reusing the cached lines of unchanged nodes.
-     *
-     * @param cache cached lines by member, for the current domain; members that a delta did not touch are the same
-     *     instances
-     */
     private static String lines(Netmap netmap, IdentityHashMap<Member, String> cache) {
         DnsSettings dns = netmap.dnsOrDefault();
         StringBuilder lines = new StringBuilder(128 * netmap.members().size());
         for (Member member : netmap.members()) {
-            lines.append(cache.computeIfAbsent(member, node -> {
-                StringBuilder value = new StringBuilder();
-                node.addresses()
-                        .forEach(address ->
-                                appendLine(value, address, node.name().text(), dns));
-                return value.toString();
-            }));
+            lines.append(cache.computeIfAbsent(
+                    member, node -> lines(node.addresses(), node.name().text(), dns)));
         }
         for (DnsRecord record : dns.records()) {
             Address value = record.address();
@@ -186,20 +161,13 @@ final class HostsFile {
                             .filter(member -> member.name().text().equals(record.target()))
                             .flatMap(member -> member.addresses().stream())
                             .toList();
-            addresses.forEach(
-                    address -> appendLine(lines, address, record.name().text(), dns));
+            lines.append(lines(addresses, record.name().text(), dns));
         }
         return lines.toString();
     }
 
-    private static void appendLine(StringBuilder lines, Address address, String name, DnsSettings dns) {
-        lines.append(address)
-                .append(' ')
-                .append(name)
-                .append('.')
-                .append(dns.domain())
-                .append(' ')
-                .append(name)
-                .append('\n');
+    private static String lines(List<Address> addresses, String name, DnsSettings dns) {
+        String names = " " + name + "." + dns.domain() + " " + name + "\n";
+        return addresses.stream().map(address -> address + names).collect(Collectors.joining());
     }
 }

@@ -54,22 +54,14 @@ public final class FirewallConflicts {
         }
     }
 
-    /**
-     * A firewall chain that drops overlay traffic.
-     *
-     * @param fixCommand a shell command that allows the traffic
-     */
+    /** A firewall chain that drops overlay traffic, with a shell command that allows it. */
     public record Conflict(Hook hook, String summary, String fixCommand) {
         public String text() {
             return summary + "; to allow it, run: " + fixCommand;
         }
     }
 
-    /**
-     * Returns the conflicts in this host's iptables and nftables rules.
-     *
-     * @param interfaces the names of the overlay interfaces, which need not exist
-     */
+    /** Finds the iptables and nftables chains that drop the traffic of the named interfaces, which need not exist. */
     public static List<Conflict> find(Set<String> interfaces) {
         return find(interfaces, new ProcessRunner(List.of()));
     }
@@ -94,11 +86,7 @@ public final class FirewallConflicts {
         return conflicts.stream().distinct().toList();
     }
 
-    /**
-     * Returns the conflicts in an iptables(8) rule listing. Has no side effects.
-     *
-     * @param listing the output of {@code iptables -S}
-     */
+    /** Finds the chains that drop overlay traffic in the output of {@code iptables -S}. */
     static List<Conflict> findInIptables(String program, String listing, Set<String> interfaces) {
         List<String> lines = listing.lines().toList();
         boolean ufw = lines.stream().anyMatch(line -> line.matches("-N ufw6?-user-forward"));
@@ -128,19 +116,13 @@ public final class FirewallConflicts {
         }
 
         private Conflict toConflict(Set<String> interfaces) {
-            return new Conflict(
-                    hook,
-                    hook.summaryPrefix + chain + " of table " + table + ")",
-                    String.join(" ", command("insert rule")) + " iifname { "
-                            + String.join(", ", new TreeSet<>(interfaces)) + " } accept");
+            String names = String.join(", ", new TreeSet<>(interfaces));
+            String fix = String.join(" ", command("insert rule")) + " iifname { " + names + " } accept";
+            return new Conflict(hook, hook.summaryPrefix + chain + " of table " + table + ")", fix);
         }
     }
 
-    /**
-     * Returns the nftables chains with a drop policy, except those of the agent and of iptables. Has no side effects.
-     *
-     * @param listing the output of {@code nft list chains}
-     */
+    /** Finds other programs' chains with a drop policy in the output of {@code nft list chains}. */
     static List<DropChain> parseDropChains(String listing) {
         List<DropChain> chains = new ArrayList<>();
         String family = "";

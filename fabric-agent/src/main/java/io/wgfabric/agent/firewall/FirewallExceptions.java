@@ -45,12 +45,7 @@ public final class FirewallExceptions {
     private long checkedNanos;
     private long lastChangeCount;
 
-    /**
-     * The overlay traffic that other firewalls must allow.
-     *
-     * @param pools the overlay address pools
-     * @param forwards whether this node forwards for other nodes
-     */
+    /** The overlay traffic that other programs' firewalls must allow. */
     private record Requirements(List<Prefix> pools, boolean forwards) {
         boolean isEmpty() {
             return !(ProcessRunner.locate(FIREWALL_CMD) != null && !pools.isEmpty())
@@ -59,7 +54,6 @@ public final class FirewallExceptions {
         }
     }
 
-    /** Creates an instance for the named overlay interfaces, which need not exist. */
     public FirewallExceptions(Set<String> interfaces) {
         this(interfaces, new ProcessRunner(List.of()));
     }
@@ -69,10 +63,7 @@ public final class FirewallExceptions {
         this.runner = runner;
     }
 
-    /**
-     * Makes the next {@link #apply} verify the firewall exceptions at once if the host's ruleset has changed. Does
-     * nothing if no exceptions are needed.
-     */
+    /** Makes the next {@link #apply} verify the firewall exceptions at once if the host's ruleset has changed. */
     public void checkForChanges(NftablesFirewall firewall) {
         if (previous != null && !previous.isEmpty()) {
             long changes = firewall.changeCount();
@@ -108,27 +99,20 @@ public final class FirewallExceptions {
         }
     }
 
-    /**
-     * Adds the overlay interfaces to firewalld's trusted zone, or removes them. The current state is read from nftables
-     * because firewall-cmd is slow.
-     */
+    /** Adds the overlay interfaces to firewalld's trusted zone, or removes them. */
     private void applyFirewalldZone(boolean desired) {
         if (ProcessRunner.locate(FIREWALL_CMD) == null || !NftablesFirewall.isInstalled()) {
             return;
         }
+        // Read the current state from nftables, because firewall-cmd is slow.
         String rules = runner.run("nft", "list", "table", "inet", "firewalld").text();
         for (String name : rules.isEmpty() ? Set.<String>of() : interfaces) {
             if (rules.contains("iifname \"" + name + '"') != desired) {
                 String change = (desired ? "--add-interface=" : "--remove-interface=") + name;
                 ProcessRunner.Result result = runner.run(FIREWALL_CMD, TRUSTED_ZONE, change);
                 if (!result.isSuccess() && loggedWarnings.add(change)) {
-                    LOGGER.log(
-                            Level.WARNING,
-                            "''{0} {1} {2}'' failed: {3}",
-                            FIREWALL_CMD,
-                            TRUSTED_ZONE,
-                            change,
-                            result.errorMessage());
+                    String message = "''{0} {1} {2}'' failed: {3}";
+                    LOGGER.log(Level.WARNING, message, FIREWALL_CMD, TRUSTED_ZONE, change, result.errorMessage());
                 }
             }
         }
@@ -148,11 +132,7 @@ public final class FirewallExceptions {
         }
     }
 
-    /**
-     * Returns the iptables(8) arguments that turn the listed rules into the required ones. Has no side effects.
-     *
-     * @param listing the output of {@code iptables -S}
-     */
+    /** Returns the iptables arguments that turn the rules listed by {@code iptables -S} into the required ones. */
     static List<String> diff(String listing, Set<String> interfaces, boolean forwards, List<Prefix> pools) {
         List<String> changes = new ArrayList<>();
         List<String> docker = new ArrayList<>();

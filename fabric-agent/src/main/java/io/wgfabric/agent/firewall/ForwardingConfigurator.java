@@ -47,10 +47,7 @@ public final class ForwardingConfigurator {
 
     /** Persists the address families for which the agent has enabled host-wide forwarding. */
     public interface StateStore {
-        /**
-         * Returns the address families ({@code ipv4}, {@code ipv6}) for which the agent has enabled forwarding. The set
-         * is empty after a reboot.
-         */
+        /** Returns the families ({@code ipv4}, {@code ipv6}) for which the agent has enabled forwarding since boot. */
         Set<String> enabledFamilies() throws IOException;
 
         void enabledFamilies(Set<String> families) throws IOException;
@@ -59,13 +56,10 @@ public final class ForwardingConfigurator {
     /**
      * The traffic that a node forwards.
      *
-     * @param relays whether it relays between other nodes
-     * @param pools the overlay address pools
      * @param localSubnets the subnets behind this node; a /0 makes it an exit node
      * @param remoteSubnets the subnets behind other nodes, to which it forwards if it relays
      */
     public record Config(boolean relays, List<Prefix> pools, List<Prefix> localSubnets, List<Prefix> remoteSubnets) {
-        /** The configuration that disables forwarding. */
         public static final Config NONE = new Config(false, List.of(), List.of(), List.of());
 
         public Config {
@@ -74,11 +68,7 @@ public final class ForwardingConfigurator {
             remoteSubnets = List.copyOf(remoteSubnets);
         }
 
-        /**
-         * Returns this configuration restricted to the routes that this host advertises.
-         *
-         * @param advertised the advertised prefixes; a pool among them permits relaying between other nodes
-         */
+        /** Restricts forwarding to the prefixes that this host advertises. Advertising a pool permits relaying. */
         public Config restrictTo(List<Prefix> advertised) {
             return new Config(
                     relays && pools.stream().anyMatch(advertised::contains),
@@ -92,12 +82,10 @@ public final class ForwardingConfigurator {
         }
     }
 
-    /** Creates a configurator for the named overlay interfaces, which need not exist. */
     public ForwardingConfigurator(Set<String> interfaces, StateStore store, NftablesFirewall firewall) {
         this(interfaces, store, Path.of("/proc/sys/net"), firewall);
     }
 
-    /** Creates a configurator that uses {@code sysctlRoot} in place of {@code /proc/sys/net}. */
     ForwardingConfigurator(Set<String> interfaces, StateStore store, Path sysctlRoot, NftablesFirewall firewall) {
         this.store = store;
         this.firewall = firewall;
@@ -131,7 +119,7 @@ public final class ForwardingConfigurator {
         return interfaces.stream().anyMatch(name -> rules.contains('"' + name + '"')) ? rules : "";
     }
 
-    /** Returns the families for which an agent enabled host-wide forwarding, from the store and the rule comments. */
+    /** Returns the IP families for which an agent enabled host-wide forwarding, as stored or noted in the rules. */
     private Set<String> loadEnabledFamilies(String installedRules) throws IOException {
         Set<String> families = new TreeSet<>(store.enabledFamilies());
         Stream.of("ipv4", "ipv6")
@@ -207,11 +195,7 @@ public final class ForwardingConfigurator {
                 .anyMatch(conf -> Files.exists(conf) && !Files.exists(conf.resolve("force_forwarding")));
     }
 
-    /**
-     * Returns the body of the nftables forwarding table.
-     *
-     * @param enabledFamilies the families for which an agent enabled host-wide forwarding
-     */
+    /** Returns the body of the nftables forwarding table. */
     String renderRules(Config config, Set<String> enabledFamilies) {
         String names = interfaces.stream().map(name -> '"' + name + '"').collect(Collectors.joining(", ", "{ ", " }"));
         StringBuilder rules = new StringBuilder(1024);
@@ -220,17 +204,11 @@ public final class ForwardingConfigurator {
         for (boolean v4 : new boolean[] {true, false}) {
             String family = v4 ? "ipv4" : "ipv6";
             String inbound = "    iifname " + names + " meta nfproto " + family;
-            rules.append(inbound).append(" oifname ").append(names);
-            rules.append(relayDropCondition(config, v4)).append(" drop\n");
-            rules.append(inbound).append(" oifname != ").append(names);
-            rules.append(egressDropCondition(config, v4)).append(" drop\n");
+            rules.append(inbound + " oifname " + names + relayDropCondition(config, v4) + " drop\n");
+            rules.append(inbound + " oifname != " + names + egressDropCondition(config, v4) + " drop\n");
             if (enabledFamilies.contains(family)) {
-                rules.append("    iifname != ")
-                        .append(names)
-                        .append(" meta nfproto ")
-                        .append(family);
-                rules.append(" ct state != { established, related } drop comment \"");
-                rules.append(GUARD_MARKER).append(family).append("\"\n");
+                rules.append("    iifname != " + names + " meta nfproto " + family);
+                rules.append(" ct state != { established, related } drop comment \"" + GUARD_MARKER + family + "\"\n");
             }
         }
         rules.append("  }\n");
@@ -241,11 +219,7 @@ public final class ForwardingConfigurator {
                 String networks = set(config.localSubnets().stream(), v4);
                 if (!nodes.isEmpty() && !networks.isEmpty()) {
                     String family = v4 ? " ip" : " ip6";
-                    rules.append("    oifname != ")
-                            .append(names)
-                            .append(family)
-                            .append(" saddr ")
-                            .append(nodes);
+                    rules.append("    oifname != " + names + family + " saddr " + nodes);
                     rules.append(isExit(config, v4) ? "" : family + " daddr " + networks);
                     rules.append(" masquerade\n");
                 }
@@ -276,23 +250,15 @@ public final class ForwardingConfigurator {
         return config.localSubnets().stream().anyMatch(network -> network.length() == 0 && network.isV4() == v4);
     }
 
-    /**
-     * Formats the prefixes of one family as an nftables set without overlaps; returns an empty string if there are
-     * none.
-     */
+    /** Formats the prefixes of one IP family as an nftables set, or as an empty string if there are none. */
     private static String set(Stream<Prefix> prefixes, boolean v4) {
-        String elements = Prefix.outermost(
-                        prefixes.filter(prefix -> prefix.isV4() == v4).toList())
-                .stream()
-                .map(Prefix::toString)
-                .collect(Collectors.joining(", "));
+        List<Prefix> ofFamily = prefixes.filter(prefix -> prefix.isV4() == v4).toList();
+        String elements =
+                Prefix.outermost(ofFamily).stream().map(Prefix::toString).collect(Collectors.joining(", "));
         return elements.isEmpty() ? "" : "{ " + elements + " }";
     }
 
-    /**
-     * Raises {@code accept_ra} from 1 to 2, so that interfaces still accept router advertisements once the host
-     * forwards.
-     */
+    /** Raises {@code accept_ra} from 1 to 2, so that a forwarding host still accepts router advertisements. */
     private void preserveRouterAdvertisements() throws IOException {
         try (var entries = Files.list(ipv6Conf)) {
             for (Path conf : entries.toList()) {

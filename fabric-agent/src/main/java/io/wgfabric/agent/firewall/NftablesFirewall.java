@@ -36,12 +36,7 @@ public final class NftablesFirewall {
     private final Set<String> loggedErrors = new TreeSet<>();
     private volatile Runnable listener = () -> {};
 
-    /**
-     * The last known state of a table.
-     *
-     * @param error the reason why nft rejected the rules; empty on success
-     * @param changeCount the ruleset change count before the table was checked
-     */
+    /** The rules last loaded into an nftables table, with nft's error, which is empty on success. */
     private record TableState(String rules, String error, long changeCount, long checkedNanos) {}
 
     public NftablesFirewall() {
@@ -95,10 +90,7 @@ public final class NftablesFirewall {
         return error;
     }
 
-    /**
-     * Installs an nftables table like {@link #apply}, but without monitoring it for removal. Use it for rules that may
-     * be missing for a minute.
-     */
+    /** Installs an nftables table without watching for its removal, for rules that may be missing for a minute. */
     String applyUnmonitored(String table, String rules) {
         if (!isInstalled()) {
             return "nft is not installed (package nftables)";
@@ -137,7 +129,6 @@ public final class NftablesFirewall {
         return error;
     }
 
-    /** Deletes a table if it exists. */
     void delete(String table) {
         tables.remove(table);
         flushGuard.delete(table);

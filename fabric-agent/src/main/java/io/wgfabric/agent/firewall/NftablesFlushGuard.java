@@ -30,11 +30,6 @@ final class NftablesFlushGuard {
         this.runner = runner;
     }
 
-    /**
-     * Creates or updates a process-owned copy of an nftables table, which survives a ruleset flush.
-     *
-     * @param rules the table body
-     */
     void protect(String table, String rules) {
         if (nft != null && !nft.isAlive()) {
             stop();
@@ -70,11 +65,9 @@ final class NftablesFlushGuard {
             stdin.write((line + "\n").getBytes(StandardCharsets.US_ASCII));
             stdin.flush();
         } catch (IOException | NetworkConfigException e) {
-            LOGGER.log(
-                    Level.DEBUG,
-                    "Cannot create the copies of the nftables tables that keep the firewall"
-                            + " rules active if another program flushes the ruleset: {0}",
-                    e.getMessage());
+            String message = "Cannot create the copies of the nftables tables that keep the firewall"
+                    + " rules active if another program flushes the ruleset: {0}";
+            LOGGER.log(Level.DEBUG, message, e.getMessage());
             stop();
         }
     }

@@ -2,6 +2,7 @@ package io.wgfabric.agent.firewall;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.wireguard.RouteConfig;
+import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import java.util.Collection;
@@ -24,11 +25,7 @@ public final class OverlayTrafficLeakGuard {
     private final String table;
     private boolean removed;
 
-    /**
-     * Creates a leak guard for a node's interfaces.
-     *
-     * @param interfaceName the name of the main interface, or null if the node has none
-     */
+    /** @param interfaceName the name of the main interface, or null if the node has none */
     public OverlayTrafficLeakGuard(NftablesFirewall firewall, @Nullable String interfaceName) {
         this.firewall = firewall;
         interfaces = interfaceName == null ? Set.of() : WireGuardBackendFactory.allInterfaces(interfaceName);
@@ -59,28 +56,22 @@ public final class OverlayTrafficLeakGuard {
         }
         StringBuilder rules = new StringBuilder(512);
         rules.append("  chain leaving {\n    type filter hook postrouting priority filter; policy accept;\n");
-        appendAccept(
-                rules,
-                "oifname",
-                interfaces.stream().map(name -> '"' + name + '"').toList());
+        List<String> quotedNames =
+                interfaces.stream().map(name -> '"' + name + '"').toList();
+        appendAccept(rules, "oifname", quotedNames);
         appendAccept(rules, "oifname", List.of("\"lo\""));
         appendAccept(rules, "udp sport", config.wireGuardPorts());
         appendAccept(rules, "tcp sport", config.apiPorts());
         for (boolean v4 : new boolean[] {true, false}) {
             String daddr = v4 ? "ip daddr" : "ip6 daddr";
-            appendAccept(
-                    rules,
-                    daddr,
-                    config.managers().stream()
-                            .map(Endpoint::address)
-                            .filter(address -> address.isV4() == v4)
-                            .collect(Collectors.toCollection(TreeSet::new)));
+            Set<Address> managers = config.managers().stream()
+                    .map(Endpoint::address)
+                    .filter(address -> address.isV4() == v4)
+                    .collect(Collectors.toCollection(TreeSet::new));
+            appendAccept(rules, daddr, managers);
             appendAccept(rules, daddr, Prefix.outermost(config.attachedSubnetsInPools(v4)));
             if (!config.pools(v4).isEmpty()) {
-                rules.append("    ")
-                        .append(daddr)
-                        .append(nftSet(config.pools(v4)))
-                        .append(" drop\n");
+                rules.append("    " + daddr + nftSet(config.pools(v4)) + " drop\n");
             }
         }
         return rules.append("  }\n").toString();

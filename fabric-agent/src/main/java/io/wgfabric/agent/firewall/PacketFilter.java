@@ -28,8 +28,6 @@ public final class PacketFilter {
     /**
      * The inbound traffic that the packet filter allows.
      *
-     * @param rules the access policy rules that apply to this node
-     * @param addresses this node's overlay addresses
      * @param localSubnets the subnets and devices behind this node, excluding the internet
      * @param relayedPrefixes the addresses and subnets of other nodes to which this node only relays; the destination
      *     node filters them
@@ -48,7 +46,6 @@ public final class PacketFilter {
             List<Address> gatewayAddresses,
             @Nullable List<Prefix> serviceSources) {}
 
-    /** Creates a packet filter for the overlay interfaces in {@code names}. */
     public PacketFilter(NftablesFirewall firewall, String interfaceName, Set<String> names) {
         this.firewall = firewall;
         table = TABLE_PREFIX + interfaceName;

@@ -26,10 +26,7 @@ import java.util.stream.Stream;
  * port ranges overlap. Each instance renders once.
  */
 final class PacketFilterRenderer {
-    /**
-     * The rules that accept the echo requests with which nodes probe paths. Java falls back to the TCP echo port if it
-     * may not send ICMP.
-     */
+    /** Accepts the pings with which nodes probe paths. Java falls back to the TCP echo port without ICMP access. */
     private static final String ECHO_RULES = """
                 icmp type echo-request accept
                 icmpv6 type echo-request accept
@@ -38,10 +35,7 @@ final class PacketFilterRenderer {
 
     private final Map<List<Prefix>, String> sets = new LinkedHashMap<>();
 
-    /**
-     * The name of the nftables chain that accepts each set of source prefixes. These chains are the targets of the
-     * verdict map.
-     */
+    /** The name of the nftables chain that accepts each set of source prefixes. */
     private final Map<Set<Prefix>, String> chainsBySources = new HashMap<>();
 
     private final StringBuilder definitions = new StringBuilder();
@@ -49,11 +43,7 @@ final class PacketFilterRenderer {
 
     private PacketFilterRenderer() {}
 
-    /**
-     * Returns the table body for a filter configuration.
-     *
-     * @param interfaces the overlay interface names, as an nftables set
-     */
+    /** Returns the body of the nftables table that filters {@code interfaces}, an nftables set of names. */
     static String render(PacketFilter.Config config, String interfaces) {
         return new PacketFilterRenderer().renderTable(config, interfaces);
     }
@@ -73,12 +63,7 @@ final class PacketFilterRenderer {
         StringBuilder subnetChain = new StringBuilder();
         rulesByDestination.forEach((destinations, rules) -> {
             String name = "behind" + chains.length();
-            destinationMatches(destinations)
-                    .forEach(match -> subnetChain
-                            .append(match)
-                            .append(" jump ")
-                            .append(name)
-                            .append('\n'));
+            destinationMatches(destinations).forEach(match -> subnetChain.append(match + " jump " + name + "\n"));
             StringBuilder chain = new StringBuilder();
             appendPolicyRules(chain, rules);
             addChain(name, chain);
@@ -112,13 +97,9 @@ final class PacketFilterRenderer {
     /** Returns the rules that accept cluster-internal traffic regardless of the access policy. */
     private StringBuilder clusterServiceRules(PacketFilter.Config config) {
         StringBuilder rules = new StringBuilder(ECHO_RULES);
-        rules.append("    udp dport ")
-                .append(anonymousSet(new TreeSet<>(config.udpServicePorts())))
-                .append(" accept\n");
+        rules.append("    udp dport " + anonymousSet(new TreeSet<>(config.udpServicePorts())) + " accept\n");
         if (!config.tcpServicePorts().isEmpty()) {
-            rules.append("    tcp dport ")
-                    .append(anonymousSet(config.tcpServicePorts()))
-                    .append(" accept\n");
+            rules.append("    tcp dport " + anonymousSet(config.tcpServicePorts()) + " accept\n");
         }
         List<Prefix> sources = config.serviceSources();
         if (sources == null) {
@@ -148,25 +129,19 @@ final class PacketFilterRenderer {
         for (boolean v4 : new boolean[] {true, false}) {
             String set = namedSet(networks, v4);
             if (!set.isEmpty()) {
-                rules.append("    " + family(v4) + " " + field + " " + set);
-                rules.append(' ').append(verdict).append('\n');
+                rules.append("    " + family(v4) + " " + field + " " + set + " " + verdict + "\n");
             }
         }
     }
 
-    /**
-     * Returns the nftables matches for the destinations. Subnets use named sets; a /0 means the internet and excludes
-     * private networks.
-     */
+    /** Returns the nftables matches for the destinations. A /0 means the internet, without private networks. */
     private List<String> destinationMatches(List<Prefix> destinations) {
         List<String> matches = new ArrayList<>();
+        List<Prefix> specific =
+                destinations.stream().filter(network -> network.length() > 0).toList();
         for (boolean v4 : new boolean[] {true, false}) {
             String daddr = "    " + family(v4) + " daddr ";
-            String subnets = namedSet(
-                    destinations.stream()
-                            .filter(network -> network.length() > 0)
-                            .toList(),
-                    v4);
+            String subnets = namedSet(specific, v4);
             if (!subnets.isEmpty()) {
                 matches.add(daddr + subnets);
             }
@@ -177,10 +152,7 @@ final class PacketFilterRenderer {
         return matches;
     }
 
-    /**
-     * Appends accept rules for the sources and ports that the policy allows, regardless of destination. Other packets
-     * fall through.
-     */
+    /** Appends accept rules for the sources and ports that the access policy allows, regardless of destination. */
     private void appendPolicyRules(StringBuilder chain, List<FilterRule> rules) {
         appendAccept(chain, sources(rules, rule -> rule.ports() == null), "", "");
         Map<PortRange, Set<Prefix>> byPorts = new HashMap<>();
@@ -201,8 +173,8 @@ final class PacketFilterRenderer {
                 if (protocol == Protocol.ICMP) {
                     appendAccept(chain, sources, " meta l4proto icmp", " meta l4proto ipv6-icmp");
                 } else if (ports.isAllPorts()) {
-                    appendAccept(
-                            chain, sources, " meta l4proto " + protocol.text(), " meta l4proto " + protocol.text());
+                    String match = " meta l4proto " + protocol.text();
+                    appendAccept(chain, sources, match, match);
                 } else if (overlapping.contains(ports)) {
                     String match = " " + protocol.text() + " dport " + range(ports);
                     appendAccept(chain, sources, match, match);
@@ -211,8 +183,7 @@ final class PacketFilterRenderer {
                 }
             }
             if (!vmapEntries.isEmpty()) {
-                chain.append("    ").append(protocol.text()).append(" dport vmap ");
-                chain.append(anonymousSet(vmapEntries)).append('\n');
+                chain.append("    " + protocol.text() + " dport vmap " + anonymousSet(vmapEntries) + "\n");
             }
         }
     }
@@ -224,11 +195,7 @@ final class PacketFilterRenderer {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /**
-     * Returns the port ranges that overlap another range.
-     *
-     * @param sorted the ranges, sorted by first port
-     */
+    /** Returns the port ranges that overlap another range. The input must be sorted by first port. */
     private static Set<PortRange> overlapping(List<PortRange> sorted) {
         Set<PortRange> overlapping = new HashSet<>();
         PortRange widest = null;
@@ -263,8 +230,7 @@ final class PacketFilterRenderer {
         for (boolean v4 : new boolean[] {true, false}) {
             String set = namedSet(sources, v4);
             if (!set.isEmpty()) {
-                chain.append("    ").append(family(v4)).append(" saddr ").append(set);
-                chain.append(v4 ? extraV4 : extraV6).append(" accept\n");
+                chain.append("    " + family(v4) + " saddr " + set + (v4 ? extraV4 : extraV6) + " accept\n");
             }
         }
     }
@@ -277,10 +243,7 @@ final class PacketFilterRenderer {
         return elements.stream().map(Object::toString).collect(Collectors.joining(", ", "{ ", " }"));
     }
 
-    /**
-     * Returns a reference to the named set of these prefixes, defining it on first use, or an empty string if the set
-     * is empty.
-     */
+    /** Returns a reference to an nftables set of these prefixes, defined on first use, or "" if there are none. */
     private String namedSet(Collection<Prefix> prefixes, boolean v4) {
         List<Prefix> elements = Prefix.outermost(
                 prefixes.stream().filter(prefix -> prefix.isV4() == v4).toList());

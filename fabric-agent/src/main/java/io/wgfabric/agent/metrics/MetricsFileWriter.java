@@ -37,11 +37,7 @@ public final class MetricsFileWriter implements AutoCloseable {
         });
     }
 
-    /**
-     * Starts writing the metrics to the given file periodically.
-     *
-     * @param content called on the writer's own thread
-     */
+    /** Starts writing the metrics to the given file periodically. Calls {@code content} on its own thread. */
     public static MetricsFileWriter start(Path file, Callable<String> content) {
         MetricsFileWriter writer = new MetricsFileWriter(file, content);
         var unused = writer.executor.scheduleWithFixedDelay(writer::write, 0, PERIOD_SECONDS, TimeUnit.SECONDS);
@@ -57,12 +53,9 @@ public final class MetricsFileWriter implements AutoCloseable {
             failed = false;
         } catch (Exception e) {
             if (!failed) {
-                LOGGER.log(
-                        Level.WARNING,
-                        "Cannot write metrics to {0}; check that the directory"
-                                + " exists and is writable. Retrying: {1}",
-                        file,
-                        e);
+                String message =
+                        "Cannot write metrics to {0}; check that the directory exists and is writable. Retrying: {1}";
+                LOGGER.log(Level.WARNING, message, file, e);
             }
             failed = true;
         }

@@ -16,10 +16,7 @@ import java.util.Objects;
  * between reports. Not thread-safe.
  */
 public final class PeerReportSampler {
-    /**
-     * The target number of heartbeats within which every peer's status is reported once. A cycle takes longer if there
-     * are too many peers.
-     */
+    /** The number of heartbeats within which every peer's status is reported, unless there are too many peers. */
     static final int HEARTBEATS_PER_CYCLE = 4;
 
     private Map<NodeId, TunnelReport> reported = new HashMap<>();

@@ -31,11 +31,6 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
         reports = List.copyOf(reports);
     }
 
-    /**
-     * Computes the peer statistics from the current state of the WireGuard interfaces.
-     *
-     * @param paths the current path to each other node in the netmap
-     */
     public static PeerStats of(Netmap netmap, Map<NodeId, PeerPath> paths, ActualNetwork actual, Instant now) {
         List<TunnelReport> reports = new ArrayList<>();
         for (Netmap.Member member : netmap.members()) {
@@ -65,20 +60,15 @@ public record PeerStats(int livePeers, @Nullable TrafficStats traffic, List<Tunn
         long live = actual.main().peers().values().stream()
                 .filter(peer -> peer.isLive(now))
                 .count();
-        return new PeerStats(
-                (int) live,
-                new TrafficStats(
-                        ages.getCount() == 0 ? null : ages.getMin(),
-                        liveAges.getCount() == 0 ? null : liveAges.getMax(),
-                        peers.stream().mapToLong(ActualPeer::receivedBytes).sum(),
-                        peers.stream().mapToLong(ActualPeer::sentBytes).sum()),
-                List.of());
+        var traffic = new TrafficStats(
+                ages.getCount() == 0 ? null : ages.getMin(),
+                liveAges.getCount() == 0 ? null : liveAges.getMax(),
+                peers.stream().mapToLong(ActualPeer::receivedBytes).sum(),
+                peers.stream().mapToLong(ActualPeer::sentBytes).sum());
+        return new PeerStats((int) live, traffic, List.of());
     }
 
-    /**
-     * Summarizes the ages of the last handshakes in seconds. A handshake in the future, after the clock was set back,
-     * has age 0.
-     */
+    /** Summarizes the ages of the last handshakes in seconds. A handshake in the future has age 0. */
     private static LongSummaryStatistics handshakeAges(Stream<ActualPeer> peers, Instant now) {
         return peers.map(ActualPeer::lastHandshake)
                 .filter(Objects::nonNull)

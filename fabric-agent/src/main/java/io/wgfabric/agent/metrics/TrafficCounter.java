@@ -11,7 +11,6 @@ import java.util.Map;
  * disappear with the peer, so their plain sum would decrease and be mistaken for a counter reset. Not thread-safe.
  */
 public final class TrafficCounter {
-    /** Received and sent byte counts. */
     public record ByteTotals(long received, long sent) {
         public static final ByteTotals NONE = new ByteTotals(0, 0);
 

@@ -13,9 +13,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Queries a STUN server for a socket's public endpoint. Thread-safe, but each socket supports only one query at a time.
- */
+/** Queries a STUN server for a socket's public endpoint. Each socket supports one query at a time. */
 public final class StunClient {
     /** The initial retransmission timeout, which doubles after each attempt (RFC 8489 section 6.2.1). */
     private static final Duration INITIAL_RTO = Duration.ofMillis(500);
@@ -25,11 +23,8 @@ public final class StunClient {
     private StunClient() {}
 
     /**
-     * Sends a Binding request and blocks until the response arrives or the timeout expires. Other datagrams received on
+     * Sends a STUN Binding request and waits for the response, or returns empty on timeout. Other datagrams received on
      * the socket are discarded.
-     *
-     * @return empty on timeout
-     * @throws IOException if the socket cannot send or receive
      */
     public static Optional<Endpoint> query(DatagramSocket socket, InetSocketAddress server, Duration timeout)
             throws IOException {

@@ -24,7 +24,6 @@ public final class StunCodec {
     /** The maximum accepted message size, which fits the minimum IPv4 MTU (RFC 8489 section 6.1). */
     public static final int MAX_BYTES = 548;
 
-    /** The length of a transaction ID in bytes. */
     public static final int TRANSACTION_BYTES = 12;
 
     private static final int HEADER_BYTES = 20;
@@ -58,27 +57,16 @@ public final class StunCodec {
     private static final int UNKNOWN_ATTRIBUTE = 420;
     private static final int MAX_LISTED_ATTRIBUTES = 4;
 
-    /**
-     * The value of the STUN SOFTWARE attribute. It makes a request at least as long as any response, which prevents
-     * amplification attacks.
-     */
+    /** Pads a STUN request to the length of any response, which prevents amplification attacks. */
     private static final byte[] SOFTWARE_NAME = "wgfabric STUN client".getBytes(StandardCharsets.US_ASCII);
 
-    /**
-     * A parsed STUN message.
-     *
-     * @param unknown the unrecognized comprehension-required attributes
-     */
+    /** A parsed STUN message, in which {@code unknown} lists the unrecognized comprehension-required attributes. */
     private record StunMessage(
             int type, Bytes transaction, @Nullable Endpoint mapped, boolean hasFingerprint, List<Integer> unknown) {}
 
     private StunCodec() {}
 
-    /**
-     * Returns a Binding request.
-     *
-     * @param transaction 12 random bytes; an attacker who can guess them can spoof the response
-     */
+    /** Returns a STUN Binding request. The transaction ID must be 12 random bytes, to prevent spoofing. */
     public static byte[] request(Bytes transaction) {
         ByteBuffer message = startMessage(REQUEST, transaction);
         message.putShort((short) SOFTWARE)
@@ -87,11 +75,7 @@ public final class StunCodec {
         return finishMessage(message, true);
     }
 
-    /**
-     * Returns the response to a datagram, at most 52 bytes long, or empty if the datagram is not a Binding request.
-     *
-     * @param from the source of the datagram
-     */
+    /** Returns the response to a STUN Binding request, at most 52 bytes long, or empty for any other datagram. */
     public static Optional<byte[]> respond(byte[] datagram, Endpoint from) {
         StunMessage request = parse(datagram);
         if (request == null || request.type() != REQUEST) {
@@ -110,10 +94,7 @@ public final class StunCodec {
         return Optional.of(finishMessage(message, request.hasFingerprint()));
     }
 
-    /**
-     * Returns the Unknown Attribute error (RFC 8489 section 6.3.1.1) without a reason phrase. The attribute list is
-     * capped, so that the error is no longer than a success response.
-     */
+    /** Returns the Unknown Attribute error (RFC 8489 section 6.3.1.1), capped at a success response's length. */
     private static byte[] errorResponse(StunMessage request) {
         ByteBuffer message = startMessage(ERROR, request.transaction());
         message.putShort((short) ERROR_CODE)
@@ -130,10 +111,7 @@ public final class StunCodec {
         return finishMessage(message, request.hasFingerprint());
     }
 
-    /**
-     * Returns the mapped address in a response, or empty if the datagram is not a success response for this
-     * transaction.
-     */
+    /** Returns the public endpoint in a STUN success response to the given transaction, or else empty. */
     public static Optional<Endpoint> mappedAddress(byte[] datagram, Bytes transaction) {
         StunMessage response = parse(datagram);
         if (response == null
@@ -174,20 +152,14 @@ public final class StunCodec {
         }
     }
 
-    /**
-     * Computes the FINGERPRINT (RFC 8489 section 14.7) of the preceding bytes. The length in the header must already
-     * include it.
-     */
+    /** Computes the STUN FINGERPRINT (RFC 8489 section 14.7). The header's length must already include it. */
     private static int fingerprint(ByteBuffer message, int length) {
         CRC32 crc = new CRC32();
         crc.update(message.duplicate().position(0).limit(length));
         return (int) crc.getValue() ^ FINGERPRINT_MASK;
     }
 
-    /**
-     * XORs an address with the magic cookie and the transaction ID (RFC 8489 section 14.2). The operation is its own
-     * inverse.
-     */
+    /** XORs an address with the magic cookie and the transaction ID (RFC 8489 section 14.2). */
     private static byte[] xorAddress(byte[] address, Bytes transaction) {
         ByteBuffer mask =
                 ByteBuffer.allocate(4 + TRANSACTION_BYTES).putInt(MAGIC_COOKIE).put(transaction.toArray());

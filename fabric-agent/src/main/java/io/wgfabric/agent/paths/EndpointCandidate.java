@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * An endpoint at which a node may be reachable (RFC 8445 section 5.1.1).
  *
- * @param spare the endpoint of its spare interface, or null if its NAT port is unknown
+ * @param spare the endpoint of its standby interface for key rotation, or null if its NAT port is unknown
  */
 public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
-    /** The maximum number of candidates. Any more would be tried too late to be useful. */
+    /** The maximum number of endpoints to try for one node. Any more would be tried too late to be useful. */
     private static final int MAX_CANDIDATES = 4;
 
     /** The first byte of 2000::/3, the allocated global unicast range (RFC 4291 section 2.4). */
@@ -78,10 +78,7 @@ public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
         return candidates.stream().limit(MAX_CANDIDATES).toList();
     }
 
-    /**
-     * Returns whether an address can belong to another host. Nodes report their own addresses and could claim a
-     * loopback or multicast address.
-     */
+    /** Returns whether an address can belong to another host. A node could claim a loopback or multicast one. */
     private static boolean isRemoteUnicast(Address address, Predicate<Address> isOverlay) {
         InetAddress host = address.toInetAddress();
         return !host.isLoopbackAddress()
@@ -90,9 +87,7 @@ public record EndpointCandidate(Endpoint main, @Nullable Endpoint spare) {
                 && !isOverlay.test(address);
     }
 
-    /**
-     * Returns whether this node has an address of the same family. A node with no known addresses may use any family.
-     */
+    /** Returns whether this node has an address of the same IP family, or has no known addresses. */
     private static boolean supportsFamily(Member self, Address address) {
         List<Address> localAddresses = self.endpoints().addresses();
         return localAddresses.isEmpty() || localAddresses.stream().anyMatch(local -> local.isV4() == address.isV4());

@@ -10,18 +10,12 @@ import java.time.Instant;
  * caller supplies the time.
  */
 final class PathFailureDetector {
-    /**
-     * How long a path must be silent to be declared dead, provided that {@link #MAX_LOST_PINGS} pings were lost in that
-     * time.
-     */
+    /** How long a path must be silent, with {@link #MAX_LOST_PINGS} lost pings, to be declared dead. */
     static final Duration DEAD_TIMEOUT = Duration.ofSeconds(8);
 
     static final int MAX_LOST_PINGS = 3;
 
-    /**
-     * How long a recently active path must be silent to be declared dead. It is shorter than {@link #DEAD_TIMEOUT} and
-     * needs only {@link #ACTIVE_MAX_LOST_PINGS} lost pings.
-     */
+    /** The shorter {@link #DEAD_TIMEOUT} for a path that recently carried traffic. */
     static final Duration ACTIVE_DEAD_TIMEOUT = Duration.ofMillis(700);
 
     static final int ACTIVE_MAX_LOST_PINGS = 2;
@@ -29,19 +23,13 @@ final class PathFailureDetector {
     /** The maximum interval between counter reads while the path is active. */
     static final Duration ACTIVE_POLL_INTERVAL = Duration.ofMillis(500);
 
-    /**
-     * The traffic rate, in bytes per second, above which a path counts as active. It exceeds that of handshakes,
-     * keepalives and pings from both ends.
-     */
+    /** The traffic rate above which a path counts as active. Handshakes, keepalives and pings stay below it. */
     private static final long ACTIVE_BYTES_PER_SECOND = 1_200;
 
     /** How long a path counts as active after its traffic last exceeded {@link #ACTIVE_BYTES_PER_SECOND}. */
     private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(10);
 
-    /**
-     * How long to wait for return traffic after sending data to a peer before pinging it. Data means more bytes than a
-     * keepalive and a handshake.
-     */
+    /** How long to wait for return traffic after sending data to a peer before pinging it. */
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(2);
 
     /** The size of a handshake initiation message (WireGuard paper, section 5.4.2). */
@@ -49,10 +37,7 @@ final class PathFailureDetector {
 
     private static final long CONTROL_TRAFFIC_BYTES = 32 + INITIATION_BYTES;
 
-    /**
-     * How long an idle peer must be silent before it is pinged. A large mesh uses {@link #IDLE_PROBE_INTERVAL_PER_NODE}
-     * per node instead, which limits pings to two per second.
-     */
+    /** How long an idle peer must be silent before it is pinged. A large mesh waits longer, to limit the rate. */
     private static final Duration MIN_IDLE_PROBE_INTERVAL = Duration.ofSeconds(5);
 
     private static final Duration IDLE_PROBE_INTERVAL_PER_NODE = Duration.ofMillis(500);
@@ -61,10 +46,7 @@ final class PathFailureDetector {
     private long sent;
     private Instant lastReceive;
 
-    /**
-     * The number of bytes sent to the peer when traffic from it last arrived. The next field is the lost ping count at
-     * that time.
-     */
+    // The values of sent and lost when traffic from the peer last arrived.
     private long sentAtLastReceive;
 
     private int lostAtLastReceive;
@@ -77,16 +59,11 @@ final class PathFailureDetector {
         lastUpdate = now;
     }
 
-    /**
-     * Updates the state from the combined counters of both interfaces.
-     *
-     * @param lostPings the current number of consecutive lost pings
-     */
+    /** Takes in the peer's current WireGuard byte counters and its number of consecutive lost pings. */
     void update(long newReceived, long newSent, int lostPings, Instant now) {
         boolean first = received == 0 && sent == 0;
-        long millis = Math.max(
-                ACTIVE_POLL_INTERVAL.toMillis(),
-                Duration.between(lastUpdate, now).toMillis());
+        long elapsed = Duration.between(lastUpdate, now).toMillis();
+        long millis = Math.max(ACTIVE_POLL_INTERVAL.toMillis(), elapsed);
         if (!first && newReceived - received + newSent - sent > ACTIVE_BYTES_PER_SECOND * millis / 1_000) {
             lastActive = now;
         }

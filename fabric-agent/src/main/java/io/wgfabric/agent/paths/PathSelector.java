@@ -32,10 +32,7 @@ public final class PathSelector {
     /** How long a direct path may lack a session before it falls back to a relay. */
     static final Duration DIRECT_TIMEOUT = Duration.ofSeconds(15);
 
-    /**
-     * How long each candidate endpoint is tried: WireGuard's REKEY_TIMEOUT plus a margin for a late peer. This allows
-     * one retry if the first handshakes collide.
-     */
+    /** How long each endpoint of a peer is tried. Exceeds WireGuard's REKEY_TIMEOUT, to allow one retry. */
     static final Duration CANDIDATE_TIMEOUT = Duration.ofSeconds(8);
 
     /** How much earlier than its peer the initiating node starts handshaking during hole punching. */
@@ -47,10 +44,7 @@ public final class PathSelector {
     /** The delay between deciding to use a direct path and switching to it, which lets the slower peer catch up. */
     static final Duration SWITCH_GRACE = Duration.ofMillis(150);
 
-    /**
-     * How long to wait before removing a peer entry, so that WireGuard can send the peer a final notification. See the
-     * {@linkplain PeerPathChangeNotifier leave signal}.
-     */
+    /** How long to wait before removing a peer entry, so that the peer can be told that the path is abandoned. */
     private static final Duration SIGNAL_FLUSH_DELAY = Duration.ofMillis(50);
 
     /** The keepalive interval, shorter than the 30 s UDP mapping timeout of the strictest NATs. */
@@ -66,7 +60,6 @@ public final class PathSelector {
     /** The peers that should have a direct session, or are attempting one, but have none. */
     private final Set<NodeId> unconnected = new HashSet<>();
 
-    /** The relays that were alive at the last evaluation. */
     private List<NodeId> liveRelays = List.of();
 
     private Set<NodeId> monitored = new TreeSet<>();
@@ -181,17 +174,16 @@ public final class PathSelector {
         return path instanceof PeerPath.Relayed relayed ? relayed.via() : null;
     }
 
-    /** Returns the most recently selected path to each other node. */
     public Map<NodeId, PeerPath> selected() {
         return Collections.unmodifiableMap(selected);
     }
 
-    /** Returns the peers whose paths must be reevaluated before the next periodic resync. */
+    /** Returns the peers whose paths are changing or closely watched, and so must be reevaluated soon. */
     public Set<NodeId> unstable() {
         return unstable;
     }
 
-    /** Returns the peers without a direct session, whose paths must be reevaluated on every periodic resync. */
+    /** Returns the peers without a direct session, whose paths must be reevaluated periodically. */
     public Set<NodeId> unconnected() {
         return unconnected;
     }
@@ -201,17 +193,13 @@ public final class PathSelector {
         return PathFailureDetector.idleProbeInterval(nodeCount);
     }
 
-    /** Drops the state of a node that is no longer a member. */
     public void remove(NodeId node) {
         states.remove(node);
         selected.remove(node);
         unconnected.remove(node);
     }
 
-    /**
-     * Returns the hub through which this spoke reaches all other nodes, or null if this node is not a spoke or has no
-     * hub.
-     */
+    /** Returns the hub through which this node reaches all others, or null unless it is a spoke with a hub. */
     public @Nullable NodeId hub() {
         return hub;
     }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface PeerPath {
 
     /**
-     * A direct path.
+     * A path on which packets go straight to the peer, without a relay.
      *
      * @param candidate the peer's endpoint, or null if it is unknown or the peer initiates
      * @param initiator whether this node initiates handshakes

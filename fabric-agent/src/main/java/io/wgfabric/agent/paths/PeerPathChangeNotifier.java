@@ -33,18 +33,14 @@ public final class PeerPathChangeNotifier implements AutoCloseable {
     private static final byte ANNOUNCE = 2;
     private static final int BUFFER_BYTES = 64;
 
-    /** The maximum number of signals to read per call. The remainder wait for the next pass. */
+    /** The maximum number of path change notifications to read per call. */
     private static final int MAX_BATCH = 1_000;
 
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
     private @Nullable DatagramChannel channel;
     private @Nullable Address boundAddress;
 
-    /**
-     * Returns the peers that have abandoned their direct path to this node since the last call.
-     *
-     * @param localAddress this node's overlay address, to which the socket is bound from now on
-     */
+    /** Returns the peers that have newly abandoned their direct path to this node. Listens on the given address. */
     public Set<Address> receiveLeaves(Address localAddress) {
         Set<Address> senders = new TreeSet<>();
         try {
@@ -59,11 +55,8 @@ public final class PeerPathChangeNotifier implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            LOGGER.log(
-                    Level.DEBUG,
-                    "Cannot receive path change notifications from peers on {0}; failover may be slower: {1}",
-                    localAddress,
-                    e.getMessage());
+            String message = "Cannot receive path change notifications from peers on {0}; failover may be slower: {1}";
+            LOGGER.log(Level.DEBUG, message, localAddress, e.getMessage());
             close();
         }
         return senders;
@@ -88,11 +81,8 @@ public final class PeerPathChangeNotifier implements AutoCloseable {
             try {
                 socket.send(ByteBuffer.wrap(new byte[] {signal}), new InetSocketAddress(node.toInetAddress(), PORT));
             } catch (IOException e) {
-                LOGGER.log(
-                        Level.DEBUG,
-                        "Cannot notify peer {0} that the network path to it has changed: {1}",
-                        node,
-                        e.getMessage());
+                String message = "Cannot notify peer {0} that the network path to it has changed: {1}";
+                LOGGER.log(Level.DEBUG, message, node, e.getMessage());
             }
         }
     }
@@ -121,10 +111,8 @@ public final class PeerPathChangeNotifier implements AutoCloseable {
             try {
                 socket.close();
             } catch (IOException e) {
-                LOGGER.log(
-                        Level.DEBUG,
-                        "Failed to close the UDP socket for path change notifications: {0}",
-                        e.getMessage());
+                String message = "Failed to close the UDP socket for path change notifications: {0}";
+                LOGGER.log(Level.DEBUG, message, e.getMessage());
             }
         }
     }

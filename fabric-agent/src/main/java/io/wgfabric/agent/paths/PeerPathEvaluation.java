@@ -34,18 +34,12 @@ import org.jspecify.annotations.Nullable;
  * non-private fields hold its results. Not thread-safe.
  */
 final class PeerPathEvaluation {
-    /**
-     * The base time that a direct path may lack a session before a small mesh falls back to a relay. It is shorter than
-     * in a large mesh, because few handshakes are queued. {@link #DIRECT_TIMEOUT_PER_NODE} is added per node.
-     */
+    /** How long a direct path may lack a session before a relay is used. A larger mesh adds time per node. */
     private static final Duration BASE_DIRECT_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration DIRECT_TIMEOUT_PER_NODE = Duration.ofMillis(100);
 
-    /**
-     * The hole punching retry interval if both NATs use endpoint-independent mapping. Other pairs may never connect and
-     * retry less often.
-     */
+    /** The hole punching retry interval if both NATs use endpoint-independent mapping, so that it can succeed. */
     private static final Duration RETRY_INTERVAL = Duration.ofMinutes(1);
 
     private static final Duration SLOW_RETRY_INTERVAL = Duration.ofMinutes(5);
@@ -87,11 +81,6 @@ final class PeerPathEvaluation {
 
     @Nullable Instant switchAt;
 
-    /**
-     * Creates an evaluation of the paths to the peers in {@code subset}.
-     *
-     * @param previousStates the per-peer state from earlier evaluations
-     */
     PeerPathEvaluation(
             Map<NodeId, PeerPathState> previousStates,
             Netmap netmap,
@@ -119,10 +108,7 @@ final class PeerPathEvaluation {
         }
     }
 
-    /**
-     * Returns whether an address is a node's overlay address. A pool may also contain underlay addresses, but in a hub
-     * topology, where not all nodes are known, the whole pool counts.
-     */
+    /** Returns whether an address is a node's overlay address. With hubs, any address in a pool counts. */
     private boolean isOverlayAddress(Address address) {
         return netmap.pools().stream().anyMatch(pool -> pool.contains(address))
                 && (netmap.isHubAndSpoke()
@@ -165,10 +151,7 @@ final class PeerPathEvaluation {
         return new SessionState(latest, live, received, sent);
     }
 
-    /**
-     * Returns whether the interfaces currently have a direct path to the peer. A restarted agent keeps the existing
-     * path.
-     */
+    /** Returns whether WireGuard already has a direct path to the peer, which a restarted agent keeps. */
     private boolean isDirectNow(Member peer, SessionState session, Netmap netmap) {
         boolean relayed = netmap.agents().stream()
                 .filter(member -> !member.id().equals(peer.id()) && member.isHub())
@@ -176,10 +159,7 @@ final class PeerPathEvaluation {
         return isDirectlyReachable(self, peer) ? !relayed : session.live() && routesVia(peer, peer);
     }
 
-    /**
-     * Returns whether WireGuard's allowed IPs currently route a peer's packets to the given next hop. The match may be
-     * the peer's address or a pool routed to a spoke's hub.
-     */
+    /** Returns whether WireGuard's allowed IPs currently route a peer's packets to the given next hop. */
     private boolean routesVia(Member nextHop, Member peer) {
         ActualPeer entry = actual.main().peers().get(nextHop.keys().main());
         return entry != null
@@ -275,9 +255,8 @@ final class PeerPathEvaluation {
         if (candidates.isEmpty()) {
             return null;
         }
-        long waited = Math.max(
-                0,
-                Duration.between(state.lastConnected.plus(DIRECT_TIMEOUT), now).toMillis());
+        Duration overdue = Duration.between(state.lastConnected.plus(DIRECT_TIMEOUT), now);
+        long waited = Math.max(0, overdue.toMillis());
         return candidates.get((int) (waited / CANDIDATE_TIMEOUT.toMillis() % candidates.size()));
     }
 
@@ -407,10 +386,7 @@ final class PeerPathEvaluation {
         return state != null && state.liveness.isDead(now);
     }
 
-    /**
-     * Returns whether traffic arrived from a relay recently, and marks it suspect if not. If this host itself is
-     * offline, all peers are silent and no other path is better.
-     */
+    /** Returns whether traffic arrived from a relay recently. If not, this host itself may be offline. */
     private boolean checkRelayResponsive(NodeId relay) {
         PeerPathState state = states.get(relay);
         boolean responsive = state != null && !state.liveness.isSilentFor(CANDIDATE_TIMEOUT, now);
@@ -420,10 +396,7 @@ final class PeerPathEvaluation {
         return responsive;
     }
 
-    /**
-     * Marks a path as suspect as soon as it goes silent. When idle, this costs one extra pass regardless of the number
-     * of suspect peers.
-     */
+    /** Polls an active path more often, and has its peer pinged as soon as it goes silent. */
     private void monitor(NodeId peer) {
         PeerPathState state = states.get(peer);
         if (state == null) {
@@ -431,9 +404,8 @@ final class PeerPathEvaluation {
         }
         boolean closely = state.liveness.isActive(now) || state.liveness.hasLostPing();
         if (closely) {
-            nextDelay = min(
-                    nextDelay,
-                    max(PathFailureDetector.ACTIVE_POLL_INTERVAL, POLL_INTERVAL_PER_NODE.multipliedBy(nodeCount)));
+            Duration scaled = POLL_INTERVAL_PER_NODE.multipliedBy(nodeCount);
+            nextDelay = min(nextDelay, max(PathFailureDetector.ACTIVE_POLL_INTERVAL, scaled));
         }
         if (state.liveness.needsProbe(nodeCount, now)) {
             suspected.add(peer);
@@ -445,7 +417,7 @@ final class PeerPathEvaluation {
         return min(DIRECT_TIMEOUT, BASE_DIRECT_TIMEOUT.plus(DIRECT_TIMEOUT_PER_NODE.multipliedBy(nodeCount)));
     }
 
-    private static Duration max(Duration a, Duration b) {
+    static Duration max(Duration a, Duration b) {
         return a.compareTo(b) > 0 ? a : b;
     }
 

@@ -17,15 +17,12 @@ final class PeerPathState {
 
     boolean abandonedByPeer;
 
-    /** The last time that a peer that should be direct had a session. */
+    /** When the peer last had a direct session. */
     Instant lastConnected;
 
     boolean direct;
 
-    /**
-     * The cutoff time for handshakes made over a path that has since failed. Sessions with a handshake at or before
-     * this time are ignored.
-     */
+    /** The last handshake over a path that has since failed. Sessions that are no newer are ignored. */
     Instant deadHandshake = Instant.MIN;
 
     List<NodeEndpoints> endpoints = List.of();

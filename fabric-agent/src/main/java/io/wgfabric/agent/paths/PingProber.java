@@ -1,5 +1,8 @@
 package io.wgfabric.agent.paths;
 
+import static io.wgfabric.agent.paths.PeerPathEvaluation.max;
+import static io.wgfabric.agent.paths.PeerPathEvaluation.min;
+
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.core.netmap.Netmap;
@@ -21,29 +24,17 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe; {@link #probe} never blocks.
  */
 public final class PingProber implements AutoCloseable {
-    /** The interval between pings to a monitored node. */
     static final Duration PROBE_INTERVAL = Duration.ofMillis(2_500);
 
-    /** The reply timeout. */
     static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /**
-     * The timeout for the first two pings to a node that has gone unexpectedly silent (a suspect node). It doubles with
-     * each further ping.
-     */
+    /** The timeout for the first two pings to an unexpectedly silent node. It doubles with each further ping. */
     static final Duration MIN_SUSPECT_TIMEOUT = Duration.ofMillis(400);
 
-    /**
-     * The maximum timeout for the first pings to an unexpectedly silent node on a high-latency link. A longer round
-     * trip indicates transient load rather than distance.
-     */
+    /** The limit to which a slow link can raise {@link #MIN_SUSPECT_TIMEOUT}. */
     private static final Duration MAX_INITIAL_TIMEOUT = Duration.ofMillis(800);
 
-    /**
-     * The pings sent so far to a node that has gone unexpectedly silent.
-     *
-     * @param nanos when the last ping was sent
-     */
+    /** The number of pings sent to an unexpectedly silent node, and the time of the last one. */
     private record SuspectProbe(long nanos, int attempts) {}
 
     /** The number of ping threads, which limits how many pings can time out without delaying the others. */
@@ -64,12 +55,10 @@ public final class PingProber implements AutoCloseable {
 
     private long lastProbeNanos = System.nanoTime() - PROBE_INTERVAL.toNanos();
 
-    /** Creates a prober that starts no threads until the first ping. */
     public PingProber() {
         executor.allowCoreThreadTimeOut(true);
     }
 
-    /** Returns the latest ping result for a node. */
     public PingResult result(NodeId node) {
         return results.getOrDefault(node, PingResult.NONE);
     }
@@ -100,19 +89,11 @@ public final class PingProber implements AutoCloseable {
         monitored.forEach(node -> probe(netmap, node, TIMEOUT));
     }
 
-    /**
-     * Returns the ping timeout for an unexpectedly silent node, scaled up for high-latency links.
-     *
-     * @param attempts the number of pings since the node became suspect
-     * @param lastRoundTrip the last round-trip time, or null if unknown
-     */
+    /** Returns the ping timeout for an unexpectedly silent node, which grows with its latency and lost pings. */
     static Duration suspectTimeout(int attempts, @Nullable Duration lastRoundTrip) {
         Duration scaled = lastRoundTrip == null ? Duration.ZERO : lastRoundTrip.multipliedBy(3);
-        Duration initial = scaled.compareTo(MIN_SUSPECT_TIMEOUT) < 0
-                ? MIN_SUSPECT_TIMEOUT
-                : scaled.compareTo(MAX_INITIAL_TIMEOUT) > 0 ? MAX_INITIAL_TIMEOUT : scaled;
-        Duration timeout = initial.multipliedBy(1L << Math.max(0, Math.min(attempts, 4) - 1));
-        return timeout.compareTo(TIMEOUT) < 0 ? timeout : TIMEOUT;
+        Duration initial = min(max(scaled, MIN_SUSPECT_TIMEOUT), MAX_INITIAL_TIMEOUT);
+        return min(initial.multipliedBy(1L << Math.max(0, Math.min(attempts, 4) - 1)), TIMEOUT);
     }
 
     /** Pings a node unless a ping is already in flight, and returns whether it did. */
@@ -136,7 +117,7 @@ public final class PingProber implements AutoCloseable {
                     results.merge(
                             node,
                             new PingResult(1, null),
-                            (previous, lost) -> new PingResult(previous.lost() + 1, previous.roundTrip()));
+                            (last, lost) -> new PingResult(last.lost() + 1, last.roundTrip()));
                 } finally {
                     inFlight.remove(node);
                 }
@@ -146,11 +127,7 @@ public final class PingProber implements AutoCloseable {
         }
     }
 
-    /**
-     * Sends one ping and returns the round-trip time.
-     *
-     * @throws IOException if there is no reply within 2 s or a network error occurs
-     */
+    /** Sends one ping and returns the round-trip time, or throws if there is no reply within 2 s. */
     public static Duration ping(InetAddress address) throws IOException {
         return ping(address, TIMEOUT);
     }

@@ -36,10 +36,7 @@ final class RelaySelector {
         return relays.stream().limit(count).toList();
     }
 
-    /**
-     * Returns the relay between two nodes, chosen by rendezvous hashing and preferring live relays. Empty if there are
-     * no relays.
-     */
+    /** Returns the relay between two nodes, chosen by rendezvous hashing and preferring live relays. */
     Optional<NodeId> relayFor(NodeId a, NodeId b, Predicate<NodeId> isAlive) {
         String pair = a.compareTo(b) < 0 ? a.text() + b.text() : b.text() + a.text();
         List<NodeId> ordered = relays.stream()
@@ -62,9 +59,7 @@ final class RelaySelector {
                 .or(() -> ordered.stream().findFirst());
     }
 
-    /**
-     * Computes FNV-1a followed by the MurmurHash3 finalizer, so that every output bit depends on every input character.
-     */
+    /** Computes FNV-1a followed by the MurmurHash3 finalizer, which mixes all bits. */
     private static long hash(String text) {
         long hash = FNV_OFFSET;
         for (byte octet : text.getBytes(StandardCharsets.US_ASCII)) {

@@ -50,10 +50,7 @@ public final class Iproute2Client {
         return snapshot == null ? null : snapshot.link();
     }
 
-    /**
-     * Returns the named interfaces that exist, with their routes in the overlay routing tables. Uses a single
-     * {@code ip} process, because starting it costs more than the queries.
-     */
+    /** Returns the named interfaces that exist, with their overlay routes. Starts only one {@code ip} process. */
     public Map<String, LinkSnapshot> query(List<String> names) {
         StringBuilder batch = new StringBuilder(128);
         for (String name : names) {
@@ -103,7 +100,6 @@ public final class Iproute2Client {
         return snapshots;
     }
 
-    /** Returns whether the interface is a kernel WireGuard interface. */
     public boolean isKernelWireGuard(String name) {
         ProcessRunner.Result result = runner.run("ip", "-d", "link", "show", "dev", name);
         return result.isSuccess()
@@ -140,10 +136,7 @@ public final class Iproute2Client {
         }
     }
 
-    /**
-     * Sets addresses and the MTU in one batch. Returns false on failure; applying the changes one by one then
-     * identifies the cause.
-     */
+    /** Sets an interface's addresses and MTU with one {@code ip} call, and returns whether all succeeded. */
     public boolean applyBatch(String name, List<NetworkChange.LinkChange> settings) {
         StringBuilder batch = new StringBuilder(256);
         for (NetworkChange.LinkChange setting : settings) {
@@ -206,11 +199,7 @@ public final class Iproute2Client {
         }
     }
 
-    /**
-     * Applies route changes in order, in one batch.
-     *
-     * @param names the interface names, indexed by slot
-     */
+    /** Applies route changes in order. {@code names} holds the names of the main and spare interfaces. */
     public void changeRoutes(List<String> names, List<NetworkChange.RouteChange> changes) {
         StringBuilder batch = new StringBuilder(64 * changes.size());
         changes.forEach(change ->
@@ -250,20 +239,14 @@ public final class Iproute2Client {
         return defaultRoute ? PolicyRoutingRules.EXIT_TABLE : PolicyRoutingRules.OVERLAY_TABLE;
     }
 
-    /**
-     * Removes overlay routes from the main table. Older agents put them there, where they also match WireGuard's own
-     * packets.
-     */
+    /** Removes the overlay routes that older agents put in the main table. */
     public void clearMainTable(List<String> names) {
         StringBuilder batch = new StringBuilder(64);
-        names.forEach(name -> batch.append("route flush table main proto boot dev ")
-                .append(name)
-                .append('\n'));
+        names.forEach(name -> batch.append("route flush table main proto boot dev " + name + "\n"));
+        byte[] input = batch.toString().getBytes(StandardCharsets.US_ASCII);
         for (String family : new String[] {"-4", "-6"}) {
             // Ignore errors: a missing interface has no routes.
-            runner.run(
-                    List.of("ip", "-force", family, "-batch", "-"),
-                    batch.toString().getBytes(StandardCharsets.US_ASCII));
+            runner.run(List.of("ip", "-force", family, "-batch", "-"), input);
         }
     }
 

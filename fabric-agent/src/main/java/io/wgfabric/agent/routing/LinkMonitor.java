@@ -9,10 +9,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 
-/**
- * Watches interfaces, addresses, routes and policy routing rules with {@code ip monitor}, so that the agent does not
- * have to poll them. Not thread-safe.
- */
+/** Watches interfaces, addresses, routes and routing rules with {@code ip monitor}. Not thread-safe. */
 public final class LinkMonitor {
     /** The value that {@link #generation} returns instead of a change count while changes may go undetected. */
     public static final long UNAVAILABLE = -1;
@@ -43,12 +40,7 @@ public final class LinkMonitor {
         listener = newListener;
     }
 
-    /**
-     * Returns a counter that increases within milliseconds of each network configuration change. Starts the monitor if
-     * it is not running.
-     *
-     * @return {@link #UNAVAILABLE} if changes may have been missed
-     */
+    /** Counts the changes to the overlay interfaces, or returns {@link #UNAVAILABLE}. Starts the monitor. */
     long generation() {
         Process current = process.running();
         if (current == null) {
@@ -77,9 +69,7 @@ public final class LinkMonitor {
         }
     }
 
-    /**
-     * Returns whether the monitor's netlink socket has joined a multicast group, without which it receives no events.
-     */
+    /** Returns whether {@code ip monitor} has joined a netlink multicast group, and so receives events. */
     private static boolean isSubscribed(Process shell) {
         return shell.children().anyMatch(child -> {
             Path sockets = Path.of("/proc", Long.toString(child.pid()), "net", "netlink");

@@ -14,10 +14,7 @@ public final class LinkStateCache {
     /** The maximum age of the cached interface state, in case {@link LinkMonitor} misses a change. */
     public static final long MAX_AGE_NANOS = Duration.ofMinutes(5).toNanos();
 
-    /**
-     * The number of reads after which the cache starts its {@link LinkMonitor}. CLI commands that read only once or
-     * twice do not need one.
-     */
+    /** The number of reads after which {@link LinkMonitor} is started, so that short CLI commands avoid it. */
     private static final int READS_BEFORE_MONITORING = 3;
 
     private final Iproute2Client iproute;
@@ -51,13 +48,11 @@ public final class LinkStateCache {
         return entry.snapshots();
     }
 
-    /** Initializes the cache with a result that the caller has just read. */
     public void seed(Map<String, Iproute2Client.LinkSnapshot> snapshots) {
         cached = new CacheEntry(snapshots, LinkMonitor.UNAVAILABLE, System.nanoTime());
         reads = 1;
     }
 
-    /** Returns the cached result regardless of its age. */
     public Map<String, Iproute2Client.LinkSnapshot> getLast() {
         CacheEntry entry = cached;
         return entry == null ? get() : entry.snapshots();

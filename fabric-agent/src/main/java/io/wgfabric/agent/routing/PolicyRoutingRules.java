@@ -51,19 +51,13 @@ import java.util.stream.Stream;
  * it and removed after it. Not thread-safe.
  */
 public final class PolicyRoutingRules {
-    /**
-     * The routing table for overlay prefixes. No other software is known to use this number: wg-quick starts at 51820
-     * and Tailscale uses 52.
-     */
+    /** The routing table for overlay prefixes. It avoids wg-quick's tables (from 51820) and Tailscale's (52). */
     static final int OVERLAY_TABLE = 5181;
 
     /** The routing table for default routes through an exit node. */
     static final int EXIT_TABLE = 5182;
 
-    /**
-     * The priority of the rule that lets WireGuard's own packets bypass the overlay. It is the first overlay rule,
-     * ahead of strongSwan's 220 and Tailscale's 5210.
-     */
+    /** The priority of the agent's first routing rule, ahead of strongSwan's 220 and Tailscale's 5210. */
     private static final int PREF_WIREGUARD_BYPASS = 181;
 
     private static final int PREF_OVERLAY_SOURCE = 182;
@@ -107,7 +101,6 @@ public final class PolicyRoutingRules {
     /** The rules and routes that this process has changed, in both address families. */
     private final Set<String> ownChanges = new HashSet<>();
 
-    /** Creates an instance for the named overlay interfaces, which need not exist. */
     public PolicyRoutingRules(ProcessRunner runner, List<String> interfaces) {
         this.runner = runner;
         this.interfaces = List.copyOf(interfaces);
@@ -153,10 +146,7 @@ public final class PolicyRoutingRules {
             return new RoutingState(rules, unreachable, foreignRules);
         }
 
-        /**
-         * Returns the {@code ip} commands that move other programs' rules behind the agent's rules. The kernel inserted
-         * them ahead of the agent's, and they get the priorities that they would otherwise have.
-         */
+        /** Returns the {@code ip} commands that move back other programs' rules that the kernel put before ours. */
         private List<String> foreignRuleMoves() {
             int newPriority = foreignRules.stream()
                     .mapToInt(Rule::priority)
@@ -239,9 +229,8 @@ public final class PolicyRoutingRules {
     }
 
     private ProcessRunner.Result run(boolean v4, List<String> lines) {
-        return runner.run(
-                List.of("ip", "-force", v4 ? "-4" : "-6", "-batch", "-"),
-                (String.join("\n", lines) + "\n").getBytes(StandardCharsets.US_ASCII));
+        byte[] input = (String.join("\n", lines) + "\n").getBytes(StandardCharsets.US_ASCII);
+        return runner.run(List.of("ip", "-force", v4 ? "-4" : "-6", "-batch", "-"), input);
     }
 
     /** Returns the rule or route that an {@code ip} command changes, without the add or delete verb. */
@@ -319,36 +308,38 @@ public final class PolicyRoutingRules {
         if (!overlayPrefixes.isEmpty()) {
             rules.add(new Rule(PREF_OVERLAY_END, "from all nop"));
             addWireGuardBypass(config, PREF_WIREGUARD_BYPASS, PREF_OVERLAY_END, rules);
-            config.addresses().stream()
-                    .filter(address -> address.isV4() == v4)
-                    .forEach(address ->
-                            rules.add(new Rule(PREF_OVERLAY_SOURCE, "from " + address + " lookup " + OVERLAY_TABLE)));
-            config.managers().stream()
-                    .map(Endpoint::address)
-                    .filter(address -> overlayPrefixes.stream().anyMatch(network -> network.contains(address)))
-                    .forEach(address -> rules.add(new Rule(
-                            PREF_MANAGER_BYPASS, "from all to " + address + " iif lo goto " + PREF_OVERLAY_END)));
-            config.apiPorts()
-                    .forEach(port -> rules.add(new Rule(
-                            PREF_MANAGER_BYPASS,
-                            "from all iif lo ipproto 6 sport " + port + " goto " + PREF_OVERLAY_END)));
+            for (Address address : config.addresses()) {
+                if (address.isV4() == v4) {
+                    rules.add(new Rule(PREF_OVERLAY_SOURCE, "from " + address + " lookup " + OVERLAY_TABLE));
+                }
+            }
+            String bypass = " goto " + PREF_OVERLAY_END;
+            for (Endpoint manager : config.managers()) {
+                if (overlayPrefixes.stream().anyMatch(network -> network.contains(manager.address()))) {
+                    rules.add(new Rule(PREF_MANAGER_BYPASS, "from all to " + manager.address() + " iif lo" + bypass));
+                }
+            }
+            for (int port : config.apiPorts()) {
+                rules.add(new Rule(PREF_MANAGER_BYPASS, "from all iif lo ipproto 6 sport " + port + bypass));
+            }
             addLocalRouteRules(config, v4, rules);
             for (Prefix network : config.localSubnets(v4)) {
-                interfaces.forEach(name -> rules.add(new Rule(
-                        PREF_LOCAL_ROUTES,
-                        "from all to " + show(network) + " iif " + name + " lookup main suppress_prefixlength 0")));
+                for (String name : interfaces) {
+                    String match = "from all to " + show(network) + " iif " + name;
+                    rules.add(new Rule(PREF_LOCAL_ROUTES, match + " lookup main suppress_prefixlength 0"));
+                }
             }
             rules.add(new Rule(PREF_OVERLAY_LOOKUP, "from all lookup " + OVERLAY_TABLE));
         }
         if (config.useExitNode()) {
             rules.add(new Rule(PREF_EXIT_END, "from all nop"));
             addWireGuardBypass(config, PREF_EXIT_BYPASS, PREF_EXIT_END, rules);
-            config.managers().stream()
-                    .filter(manager -> manager.address().isV4() == v4)
-                    .forEach(manager -> rules.add(new Rule(
-                            PREF_EXIT_BYPASS,
-                            "from all to " + manager.address() + " iif lo dport " + manager.port() + " goto "
-                                    + PREF_EXIT_END)));
+            for (Endpoint manager : config.managers()) {
+                if (manager.address().isV4() == v4) {
+                    String match = "from all to " + manager.address() + " iif lo dport " + manager.port();
+                    rules.add(new Rule(PREF_EXIT_BYPASS, match + " goto " + PREF_EXIT_END));
+                }
+            }
             rules.add(new Rule(PREF_EXIT_LOCAL_ROUTES, "from all lookup main suppress_prefixlength 0"));
             rules.add(new Rule(PREF_EXIT_LOOKUP, "from all lookup " + EXIT_TABLE));
         }
@@ -356,9 +347,9 @@ public final class PolicyRoutingRules {
     }
 
     private static void addWireGuardBypass(RouteConfig config, int priority, int target, Set<Rule> rules) {
-        config.wireGuardPorts()
-                .forEach(port ->
-                        rules.add(new Rule(priority, "from all iif lo ipproto 17 sport " + port + " goto " + target)));
+        for (int port : config.wireGuardPorts()) {
+            rules.add(new Rule(priority, "from all iif lo ipproto 17 sport " + port + " goto " + target));
+        }
     }
 
     /**
@@ -367,13 +358,12 @@ public final class PolicyRoutingRules {
      * table route that is at least as specific qualifies.
      */
     private static void addLocalRouteRules(RouteConfig config, boolean v4, Set<Rule> rules) {
-        config.attachedSubnetsInPools(v4)
-                .forEach(subnet ->
-                        rules.add(new Rule(PREF_LOCAL_ROUTES, "from all to " + show(subnet) + " lookup main")));
+        for (Prefix subnet : config.attachedSubnetsInPools(v4)) {
+            rules.add(new Rule(PREF_LOCAL_ROUTES, "from all to " + show(subnet) + " lookup main"));
+        }
         for (Prefix network : config.remoteSubnets(v4)) {
-            rules.add(new Rule(
-                    PREF_LOCAL_ROUTES,
-                    "from all to " + show(network) + " lookup main suppress_prefixlength " + (network.length() - 1)));
+            String lookup = " lookup main suppress_prefixlength " + (network.length() - 1);
+            rules.add(new Rule(PREF_LOCAL_ROUTES, "from all to " + show(network) + lookup));
         }
     }
 

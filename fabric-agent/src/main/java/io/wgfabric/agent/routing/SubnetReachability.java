@@ -21,11 +21,9 @@ public final class SubnetReachability {
 
     private static boolean isReachable(Prefix subnet) {
         String queries = "route show root " + subnet + "\nroute show match " + subnet + "\n";
-        return RUNNER.run(
-                        List.of("ip", subnet.isV4() ? "-4" : "-6", "-batch", "-"),
-                        queries.getBytes(StandardCharsets.US_ASCII))
-                .text()
-                .lines()
-                .anyMatch(route -> route.matches("[0-9a-f]*[.:].*") && !route.contains(" linkdown"));
+        List<String> command = List.of("ip", subnet.isV4() ? "-4" : "-6", "-batch", "-");
+        String routes =
+                RUNNER.run(command, queries.getBytes(StandardCharsets.US_ASCII)).text();
+        return routes.lines().anyMatch(route -> route.matches("[0-9a-f]*[.:].*") && !route.contains(" linkdown"));
     }
 }

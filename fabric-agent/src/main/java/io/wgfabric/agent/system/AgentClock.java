@@ -30,7 +30,6 @@ public interface AgentClock extends InstantSource {
         }
     };
 
-    /** Returns the monotonic time, like {@link System#nanoTime}. */
     long nanoTime();
 
     /** Blocks for the given time. May return early. */

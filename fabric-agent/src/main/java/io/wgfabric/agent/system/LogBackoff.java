@@ -2,9 +2,7 @@ package io.wgfabric.agent.system;
 
 import java.time.Duration;
 
-/**
- * Exponential backoff for a repeated log message. The delay starts at 3 s and doubles up to 5 minutes. Not thread-safe.
- */
+/** Exponential backoff for a repeated log message, from 3 s up to 5 minutes. Not thread-safe. */
 public final class LogBackoff {
     private static final Duration INITIAL_DELAY = Duration.ofSeconds(3);
     private static final Duration MAX_DELAY = Duration.ofMinutes(5);
@@ -12,11 +10,6 @@ public final class LogBackoff {
     private long sinceNanos;
     private Duration delay = INITIAL_DELAY;
 
-    /**
-     * Creates a backoff whose first delay starts at the given time.
-     *
-     * @param nowNanos the start of the wait, from a monotonic clock
-     */
     public LogBackoff(long nowNanos) {
         sinceNanos = nowNanos;
     }

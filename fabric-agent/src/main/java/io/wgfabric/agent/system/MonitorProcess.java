@@ -18,10 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class MonitorProcess {
     private static final Logger LOGGER = System.getLogger(MonitorProcess.class.getName());
 
-    /**
-     * Shell code that kills the monitoring command when its standard input closes. That happens when this process
-     * exits. An idle monitor would otherwise run forever.
-     */
+    /** Shell code that kills the monitoring command when its standard input closes, as it does when the JVM exits. */
     private static final String KILL_ON_STDIN_EOF = " & monitor=$!; read -r _; kill \"$monitor\"";
 
     private static final Duration MIN_RESTART_DELAY = Duration.ofMillis(500);
@@ -35,12 +32,7 @@ public final class MonitorProcess {
     private long startedNanos;
     private Duration restartDelay = MIN_RESTART_DELAY;
 
-    /**
-     * Creates the monitor without starting it.
-     *
-     * @param command the shell command; its arguments must not need quoting
-     * @param listener receives each line on the monitor's own thread
-     */
+    /** Prepares a shell command, whose output lines go to the listener on a separate thread once it is started. */
     public MonitorProcess(ProcessRunner runner, String command, Consumer<String> listener) {
         this.runner = runner;
         this.command = command;
@@ -81,10 +73,8 @@ public final class MonitorProcess {
     private void read(Process shell) {
         try (BufferedReader lines =
                 new BufferedReader(new InputStreamReader(shell.getInputStream(), StandardCharsets.UTF_8))) {
-            String line = lines.readLine();
-            while (line != null) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 listener.accept(line);
-                line = lines.readLine();
             }
         } catch (IOException e) {
             LOGGER.log(Level.DEBUG, "Cannot read events from monitor ''{0}'': {1}", command, e.getMessage());

@@ -27,10 +27,7 @@ public final class ProcessRunner {
     /** The maximum output size of a subprocess, enough for a dump of about 50,000 peers. */
     private static final int MAX_OUTPUT_BYTES = 16 << 20;
 
-    /**
-     * The soft memory limit ({@code GOMEMLIMIT}) for subprocesses written in Go, such as wireguard-go. Near it, the
-     * runtime collects more often and returns memory to the OS.
-     */
+    /** The soft memory limit ({@code GOMEMLIMIT}) for subprocesses written in Go, such as wireguard-go. */
     private static final String GO_MEMORY_LIMIT = "96MiB";
 
     private static final int MAX_ERROR_BYTES = 64 << 10;
@@ -137,10 +134,9 @@ public final class ProcessRunner {
                 throw new NetworkConfigException("'" + String.join(" ", command) + "' timed out after "
                         + TIMEOUT.toSeconds() + " s: the system is overloaded or unresponsive");
             }
-            return new Result(
-                    process.exitValue(),
-                    stdout.awaitOutput(command),
-                    new String(stderr.awaitOutput(command), StandardCharsets.UTF_8));
+            byte[] output = stdout.awaitOutput(command);
+            String errors = new String(stderr.awaitOutput(command), StandardCharsets.UTF_8);
+            return new Result(process.exitValue(), output, errors);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new NetworkConfigException("interrupted while running '" + String.join(" ", command) + "'", e);
@@ -150,11 +146,7 @@ public final class ProcessRunner {
         }
     }
 
-    /**
-     * Starts a long-running process, which the caller must stop.
-     *
-     * @throws NetworkConfigException if the program is not installed
-     */
+    /** Starts a long-running process, which the caller must stop. Throws if the program is not installed. */
     public Process start(List<String> command) {
         List<String> argv = new ArrayList<>(prefix);
         argv.addAll(command);
@@ -215,11 +207,9 @@ public final class ProcessRunner {
         public void run() {
             byte[] chunk = new byte[8192];
             try {
-                int count = stream.read(chunk);
-                while (count >= 0) {
+                for (int count = stream.read(chunk); count >= 0; count = stream.read(chunk)) {
                     buffer.append(chunk, count);
                     Arrays.fill(chunk, (byte) 0);
-                    count = stream.read(chunk);
                 }
             } catch (IOException e) {
                 // The process was killed; the buffer holds its output so far.

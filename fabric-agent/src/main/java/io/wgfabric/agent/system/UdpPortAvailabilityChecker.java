@@ -22,10 +22,9 @@ public final class UdpPortAvailabilityChecker {
         try (DatagramSocket socket = new DatagramSocket(null)) {
             socket.bind(new InetSocketAddress(port));
         } catch (SocketException e) {
+            String advice = "stop the program that uses it, or choose another port with " + option;
             throw new NetworkConfigException(
-                    "cannot bind UDP port " + port + " (" + e.getMessage()
-                            + "); stop the program that uses it, or choose another port with " + option,
-                    e);
+                    "cannot bind UDP port " + port + " (" + e.getMessage() + "); " + advice, e);
         }
     }
 }

@@ -14,10 +14,7 @@ import org.jspecify.annotations.Nullable;
  * WireGuard port, as observed by managers. Performs no I/O; not thread-safe.
  */
 public final class EndpointDiscovery {
-    /**
-     * The maximum number of managers whose observations of this node's public endpoint are compared. Two are enough to
-     * detect endpoint-dependent NAT mapping (RFC 5780 section 4.3).
-     */
+    /** The number of managers to ask for this node's public endpoint. Two reveal the NAT type (RFC 5780). */
     private static final int MAX_OBSERVATIONS = 2;
 
     private final Map<String, Endpoint> observations = new TreeMap<>();
@@ -61,9 +58,7 @@ public final class EndpointDiscovery {
     /**
      * Returns the endpoints to report, if they differ from the published ones.
      *
-     * @param localAddresses this host's addresses
      * @param detectNat whether to detect a NAT; false if the operator configured the advertised address
-     * @param published the currently published endpoints
      * @return empty if nothing changed or the change was seen only once, which suppresses flapping
      */
     public Optional<NodeEndpoints> pollUpdate(

@@ -24,22 +24,14 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Lists the subnets attached to this host and detects overlaps with the cluster's address pools. Where they overlap,
- * the routing table decides which one shadows the other.
- */
+/** Lists the subnets attached to this host and detects overlaps with the cluster's address pools. */
 public final class HostNetworks {
     /** The port of the discard service (RFC 863). No packet is sent to it. */
     private static final int DISCARD_PORT = 9;
 
     private HostNetworks() {}
 
-    /**
-     * An address assigned to a network interface.
-     *
-     * @param length the prefix length
-     * @param tunnel whether the interface encapsulates its traffic, as a VPN does
-     */
+    /** An address and its prefix length on a network interface. The interface is a tunnel if it belongs to a VPN. */
     public record AttachedAddress(String interfaceName, Address address, int length, boolean tunnel) {
         AttachedAddress(String interfaceName, Address address, int length) {
             this(interfaceName, address, length, false);
@@ -52,17 +44,12 @@ public final class HostNetworks {
 
     /** An overlap between an address pool and a subnet attached to this host. */
     public record PoolOverlap(Prefix pool, String interfaceName, Prefix network) {
-        /** Returns a one-line description of the overlap. */
         public String text() {
             return "cluster pool " + pool + " overlaps with " + network + " on local interface " + interfaceName;
         }
     }
 
-    /**
-     * Returns the overlaps between the pools and the attached subnets, ignoring the overlay interfaces.
-     *
-     * @param overlayInterfaces the names of the overlay interfaces
-     */
+    /** Returns the overlaps between the cluster's address pools and the subnets of non-overlay interfaces. */
     public static List<PoolOverlap> overlaps(
             Collection<Prefix> pools, List<AttachedAddress> attached, Set<String> overlayInterfaces) {
         List<PoolOverlap> overlaps = new ArrayList<>();
@@ -122,18 +109,13 @@ public final class HostNetworks {
         return lines;
     }
 
-    /**
-     * Returns whether IPv6 is disabled by default or on any of the given interfaces.
-     *
-     * @param sysctlDirectory the kernel's IPv6 sysctl directory, {@code /proc/sys/net/ipv6/conf}
-     */
+    /** Returns whether the sysctls in the given directory disable IPv6 by default or on a named interface. */
     static boolean isIpv6Disabled(Path sysctlDirectory, Set<String> names) {
         return !Files.isDirectory(sysctlDirectory)
                 || Stream.concat(Stream.of("default"), names.stream()).anyMatch(name -> {
                     try {
-                        return Files.readString(sysctlDirectory.resolve(name).resolve("disable_ipv6"))
-                                .strip()
-                                .equals("1");
+                        Path setting = sysctlDirectory.resolve(name).resolve("disable_ipv6");
+                        return Files.readString(setting).strip().equals("1");
                     } catch (IOException e) {
                         return false; // the interface does not exist yet
                     }
@@ -141,12 +123,8 @@ public final class HostNetworks {
     }
 
     /**
-     * Returns the non-overlay interface through which the kernel routes packets to a peer. Another VPN may have
-     * captured the peer's address or all traffic. No packet is sent.
-     *
-     * @param ownAddress this node's overlay address
-     * @param peerAddress the peer's overlay address of the same family
-     * @return empty if packets use the overlay or have no route
+     * Returns the non-overlay interface, such as another VPN's, through which the kernel routes a peer's address. Empty
+     * if packets use the overlay or have no route. No packet is sent.
      */
     static Optional<String> findRouteLeak(Address ownAddress, Address peerAddress) {
         try (DatagramSocket socket = new DatagramSocket()) {
@@ -198,7 +176,7 @@ public final class HostNetworks {
                 }
             }
         } catch (SocketException e) {
-            return attached;
+            // Return the addresses found so far.
         }
         return attached;
     }

@@ -16,10 +16,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks the non-overlay subnets that are attached to this host. Only one thread may refresh it at a time; any thread
- * may read it.
- */
+/** Tracks the non-overlay subnets of this host. One thread may refresh it at a time; any thread may read it. */
 public final class LocalNetworkMonitor {
     private static final Logger LOGGER = System.getLogger(LocalNetworkMonitor.class.getName());
     private static final Path IPV4_SYSCTL = Path.of("/proc/sys/net/ipv4/conf");
@@ -36,11 +33,7 @@ public final class LocalNetworkMonitor {
     private int cursor;
     private List<HostNetworks.PoolOverlap> overlaps = List.of();
 
-    /**
-     * Creates a monitor of this host's subnets.
-     *
-     * @param interfaceName the overlay interface, or null if the node has none, which disables monitoring
-     */
+    /** @param interfaceName the overlay interface, or null if the node has none, which disables monitoring */
     public LocalNetworkMonitor(@Nullable String interfaceName) {
         this.interfaceName = interfaceName;
     }
@@ -63,10 +56,7 @@ public final class LocalNetworkMonitor {
         lastLeak = leak;
     }
 
-    /**
-     * Rereads this host's subnets and logs each new overlap with the overlay address pools. Either can change at any
-     * time.
-     */
+    /** Rereads this host's subnets and logs each new overlap with the overlay address pools. */
     public void refresh(List<Prefix> pools) {
         if (interfaceName == null) {
             return;
@@ -82,9 +72,7 @@ public final class LocalNetworkMonitor {
         overlaps = current;
     }
 
-    /**
-     * Returns whether the overlay interface exists on this host. It does not if the application provides the tunnel.
-     */
+    /** Returns whether the overlay interface exists on this host, as opposed to inside the application. */
     public boolean hasHostInterface() {
         return interfaceName != null && Files.exists(IPV4_SYSCTL.resolve(interfaceName));
     }
@@ -96,10 +84,9 @@ public final class LocalNetworkMonitor {
                 && interfaceName != null
                 && HostNetworks.isIpv6Disabled(IPV6_SYSCTL, WireGuardBackendFactory.allInterfaces(interfaceName));
         if (ipv6Disabled && !warnedAboutIpv6) {
-            LOGGER.log(
-                    Level.WARNING,
-                    "IPv6 is disabled on this host (net.ipv6.conf.default.disable_ipv6);"
-                            + " using only IPv4 on the overlay");
+            String message = "IPv6 is disabled on this host (net.ipv6.conf.default.disable_ipv6);"
+                    + " using only IPv4 on the overlay";
+            LOGGER.log(Level.WARNING, message);
         }
         warnedAboutIpv6 = ipv6Disabled;
         return ipv6Disabled ? desired.withoutIpv6() : desired;

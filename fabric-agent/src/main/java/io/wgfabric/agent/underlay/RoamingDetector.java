@@ -25,12 +25,7 @@ public final class RoamingDetector {
     private Map<NodeId, Address> managers = Map.of();
     private Instant announceUntil = Instant.MIN;
 
-    /**
-     * Records the current addresses and returns whether any has changed since the last call.
-     *
-     * @param localAddresses this host's addresses, excluding overlay addresses
-     * @param managerAddresses the last observed WireGuard source address of each manager
-     */
+    /** Records the underlay addresses of this host and the managers, and returns whether any has changed. */
     public boolean update(Set<Address> localAddresses, Map<NodeId, Address> managerAddresses, Instant now) {
         boolean moved = (addresses != null && !localAddresses.equals(addresses)) || hasManagerMoved(managerAddresses);
         addresses = localAddresses;

@@ -82,7 +82,7 @@ public final class UnderlayAddresses {
                 }
             }
         } catch (SocketException e) {
-            return addresses;
+            // Return the addresses found so far.
         }
         return addresses;
     }

@@ -14,12 +14,8 @@ import org.jspecify.annotations.Nullable;
  * The observed state of one WireGuard interface.
  *
  * @param exists if false, all other components are empty
- * @param up whether the link is up
- * @param mtu the MTU in bytes
  * @param publicKey the interface's public key, or null if no private key is set
- * @param listenPort the UDP port; 0 if none
  * @param addresses the /32 and /128 addresses, excluding link-local ones
- * @param peers the peers by public key
  * @param routes the routes through this interface, by destination: those in the overlay routing table and the default
  *     routes in the exit node table, excluding routes that the kernel created
  */
@@ -39,7 +35,6 @@ public record ActualInterface(
         routes = Collections.unmodifiableMap(new TreeMap<>(routes));
     }
 
-    /** Returns the state of an interface that does not exist. */
     public static ActualInterface absent() {
         return new ActualInterface(false, false, 0, null, 0, Set.of(), Map.of(), Map.of());
     }

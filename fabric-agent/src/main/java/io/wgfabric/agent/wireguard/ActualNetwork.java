@@ -16,7 +16,6 @@ public record ActualNetwork(ActualInterface main, ActualInterface spare) {
         return slot == MAIN ? main : spare;
     }
 
-    /** Returns a copy that contains only the peers with the given public keys. */
     public ActualNetwork filterPeers(Set<PublicKey> keys) {
         return new ActualNetwork(main.filterPeers(keys), spare.filterPeers(keys));
     }

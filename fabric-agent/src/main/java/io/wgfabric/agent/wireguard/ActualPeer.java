@@ -12,14 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The observed state of a peer, as reported by WireGuard.
  *
- * @param allowedIps the prefixes that the peer owns on its interface
  * @param endpoint the current endpoint, configured or learned from received packets; null if unknown
- * @param keepaliveSeconds the persistent keepalive interval; 0 if disabled
  * @param lastHandshake the time of the latest handshake since the peer was added, or null if none; the kernel backend
  *     reports whole seconds
- * @param receivedBytes bytes received since the peer was added
- * @param sentBytes bytes sent since the peer was added
- * @param presharedKey {@link PresharedKey#NONE} if the peer has no PSK
  */
 public record ActualPeer(
         Set<Prefix> allowedIps,

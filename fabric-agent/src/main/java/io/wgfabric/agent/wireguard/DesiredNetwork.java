@@ -16,8 +16,6 @@ import org.jspecify.annotations.Nullable;
  * @param pools the prefixes routed to the main interface; those of a family without an address are skipped. A /0 goes
  *     into the exit node table, which {@code PolicyRoutingRules} activates
  * @param mtu the MTU of both interfaces, 1280 to 65535 bytes; see {@link #DEFAULT_MTU}
- * @param main the key and port of the main interface (slot 0)
- * @param spare the key and port of the spare interface (slot 1), or null if it should not exist
  * @param peers the nodes that this node may reach; their node IDs, allowed IPs and keys must be unique
  */
 public record DesiredNetwork(

@@ -16,14 +16,8 @@ import org.jspecify.annotations.Nullable;
  * learns the endpoint from the handshake, so it cannot initiate one. Simultaneous initiations overwrite each other and
  * stall traffic for 5 s or more.
  *
- * @param nodeId the stable ID of the remote node
  * @param allowedIps its overlay addresses, a /32 and a /128, the same on both interfaces
- * @param mainKey the public key of its main interface
- * @param spareKey the public key of its spare interface, or null if it has none
- * @param slot the interface slot that the pair should use: 0 or 1
- * @param initiator whether this node initiates the pair's handshakes
- * @param mainEndpoint the endpoint of the remote main interface, or null if unknown
- * @param spareEndpoint the endpoint of the remote spare interface, or null if unknown
+ * @param slot the index of the interface that should carry the node's traffic: 0 for main, 1 for spare
  * @param keepaliveSeconds 1 to 65535, or 0 to keep the pair silent until the initiator sends
  * @param mainPsk the pair's PSK on the main interface, or {@link PresharedKey#NONE}; null if not yet known, in which
  *     case the peer is not configured there, except that an existing entry with a PSK is kept

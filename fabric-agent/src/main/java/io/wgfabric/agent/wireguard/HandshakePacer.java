@@ -31,14 +31,15 @@ public final class HandshakePacer {
     /** The time after which a handshake without a response no longer counts toward the concurrency limit. */
     static final Duration PENDING_TIMEOUT = Duration.ofSeconds(1);
 
-    /**
-     * The time that each handshake attempt waits for a response before it is retried. It allows for three round trips
-     * on a slow path.
-     */
+    /** How long each handshake attempt waits for a response before it is retried. */
     private static final List<Duration> RETRY_DELAYS =
             List.of(Duration.ofMillis(400), Duration.ofMillis(900), Duration.ofMillis(1800));
 
-    private record PeerSlot(int slot, PublicKey key) {}
+    private record PeerSlot(int slot, PublicKey key) {
+        static PeerSlot of(DesiredPeer peer) {
+            return new PeerSlot(peer.slot(), Objects.requireNonNull(peer.key(peer.slot())));
+        }
+    }
 
     private record Attempt(int number, Instant startedAt) {}
 
@@ -47,7 +48,6 @@ public final class HandshakePacer {
     private Map<PeerSlot, Instant> startTimes = new HashMap<>();
     private boolean hasQueued;
 
-    /** Creates a pacer for the node with the given ID. */
     public HandshakePacer(String selfId) {
         this.selfId = selfId;
     }
@@ -58,7 +58,7 @@ public final class HandshakePacer {
         List<DesiredPeer> candidates = new ArrayList<>();
         int pending = 0;
         for (DesiredPeer peer : desired.peers()) {
-            PeerSlot peerSlot = new PeerSlot(peer.slot(), Objects.requireNonNull(peer.key(peer.slot())));
+            PeerSlot peerSlot = PeerSlot.of(peer);
             if (!isPaced(peer) || hasHandshake(peerSlot, actual)) {
                 continue;
             }
@@ -73,9 +73,7 @@ public final class HandshakePacer {
         candidates.sort(Comparator.comparing((DesiredPeer peer) -> peer.nodeId().compareTo(selfId) < 0)
                 .thenComparing(DesiredPeer::nodeId));
         int capacity = Math.max(0, Math.min(MAX_CONCURRENT - pending, candidates.size()));
-        for (DesiredPeer peer : candidates.subList(0, capacity)) {
-            nextStartTimes.put(new PeerSlot(peer.slot(), Objects.requireNonNull(peer.key(peer.slot()))), now);
-        }
+        candidates.subList(0, capacity).forEach(peer -> nextStartTimes.put(PeerSlot.of(peer), now));
         startTimes = nextStartTimes;
         Set<DesiredPeer> deferred = Set.copyOf(candidates.subList(capacity, candidates.size()));
         hasQueued = !deferred.isEmpty();
@@ -86,10 +84,7 @@ public final class HandshakePacer {
                         .toList());
     }
 
-    /**
-     * Returns whether a peer's initial handshake is subject to the concurrency limit. Paths that are only being probed
-     * and carry no traffic are left to WireGuard, because both ends probe them on their own schedule.
-     */
+    /** Returns whether a peer's first handshake counts toward the concurrency limit. Probed paths do not. */
     private static boolean isPaced(DesiredPeer peer) {
         return peer.initiator()
                 && peer.psk(peer.slot()) != null
@@ -115,7 +110,7 @@ public final class HandshakePacer {
         List<DesiredPeer> due = new ArrayList<>();
         Map<PeerSlot, Attempt> nextAttempts = new HashMap<>();
         for (DesiredPeer peer : desired.peers()) {
-            PeerSlot peerSlot = new PeerSlot(peer.slot(), Objects.requireNonNull(peer.key(peer.slot())));
+            PeerSlot peerSlot = PeerSlot.of(peer);
             if (!isPaced(peer) || !isAwaitingHandshake(peerSlot, actual)) {
                 continue;
             }
@@ -138,14 +133,9 @@ public final class HandshakePacer {
             PublicKey key = Objects.requireNonNull(peer.key(slot));
             if (isAwaitingHandshake(new PeerSlot(slot, key), actual)) {
                 changes.add(new NetworkChange.RemovePeer(slot, key));
-                changes.add(new NetworkChange.AddPeer(
-                        slot,
-                        new PeerConfig(
-                                key,
-                                peer.allowedIps(),
-                                peer.endpoint(slot),
-                                peer.keepaliveSeconds(),
-                                Objects.requireNonNull(peer.psk(slot)))));
+                PresharedKey psk = Objects.requireNonNull(peer.psk(slot));
+                var config = new PeerConfig(key, peer.allowedIps(), peer.endpoint(slot), peer.keepaliveSeconds(), psk);
+                changes.add(new NetworkChange.AddPeer(slot, config));
             }
         }
         return changes;
@@ -156,7 +146,7 @@ public final class HandshakePacer {
         return entry != null && entry.lastHandshake() == null;
     }
 
-    /** Returns whether any peer is still queued or has retries left. */
+    /** Returns whether any first handshake is still queued or has retries left. */
     public boolean isWaiting() {
         return hasQueued || attempts.values().stream().anyMatch(attempt -> attempt.number() < RETRY_DELAYS.size());
     }

@@ -7,25 +7,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.StringTokenizer;
 
-/**
- * The kernel's traffic counters for an interface since its creation. The cost of reading them does not depend on the
- * number of peers.
- *
- * @param received the number of packets received
- * @param sent the number of packets sent
- * @param bytes the total bytes in both directions
- */
+/** The kernel's counters for an interface: packets received, packets sent, and bytes in both directions. */
 public record InterfaceCounters(long received, long sent, long bytes) {
-    /**
-     * The file that lists the interface counters of this process's network namespace. {@code /sys} may show a different
-     * namespace.
-     */
+    /** The interface counters of this process's network namespace. {@code /sys} may show another namespace. */
     private static final String PROC_NET_DEV = "/proc/self/net/dev";
 
-    /**
-     * The number of counter columns for each direction (receive, transmit) in {@code /proc/net/dev}. The first two are
-     * bytes and packets (proc_pid_net(5)).
-     */
+    /** The number of columns per direction in {@code /proc/net/dev}. The first two are bytes and packets. */
     private static final int COLUMNS = 8;
 
     /** Returns the counters of an interface, or empty if it does not exist or they cannot be read. */

@@ -16,15 +16,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Computes the changes between the actual and desired state of one WireGuard interface. {@link Reconciler} determines
- * the order of the steps.
- */
+/** Computes the changes between the actual and desired state of one WireGuard interface. */
 final class InterfaceDiff {
-    /**
-     * The temporary keepalive interval that triggers a handshake when a peer moves to another interface. It applies to
-     * peers that normally have no keepalive.
-     */
+    /** The temporary keepalive interval that triggers a handshake when a peer moves to another interface. */
     static final int HANDSHAKE_KEEPALIVE_SECONDS = 25;
 
     private final int slot;
@@ -188,10 +182,7 @@ final class InterfaceDiff {
                 slot, key.privateKey(), key.listenPort(), List.copyOf(desiredPeers.values()));
     }
 
-    /**
-     * Removes peers whose allowed IPs no longer belong to any node. A node's old key stays until its new key has taken
-     * over.
-     */
+    /** Removes WireGuard peers whose allowed IPs no longer belong to any node. */
     void removeUnknownPeers(List<NetworkChange> changes) {
         Set<Prefix> memberPrefixes = new HashSet<>();
         desired.peers().forEach(peer -> memberPrefixes.addAll(peer.allowedIps()));

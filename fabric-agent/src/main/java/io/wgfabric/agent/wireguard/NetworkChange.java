@@ -11,37 +11,26 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** A single change that moves a WireGuard interface from its actual toward its desired state. */
-public sealed interface NetworkChange
-        permits NetworkChange.LinkChange, NetworkChange.PeerChange, NetworkChange.RouteChange {
+public sealed interface NetworkChange {
 
     /** Returns the index of the WireGuard interface to change: 0 for the main one, 1 for the spare. */
     int slot();
 
     /** A change to the network interface itself. */
-    sealed interface LinkChange extends NetworkChange
-            permits CreateInterface,
-                    AddAddress,
-                    RemoveAddress,
-                    SetMtu,
-                    BringUp,
-                    SetListenPort,
-                    SetPrivateKey,
-                    DeleteInterface {
+    sealed interface LinkChange extends NetworkChange {
         void accept(LinkVisitor visitor);
     }
 
     /** A change to the peers of an interface. */
-    sealed interface PeerChange extends NetworkChange
-            permits AddPeer, AddAllowedIps, ReplaceAllowedIps, SetEndpoint, SetKeepalive, SetPresharedKey, RemovePeer {
+    sealed interface PeerChange extends NetworkChange {
         void accept(PeerVisitor visitor);
     }
 
     /** A change to the routes through an interface. */
-    sealed interface RouteChange extends NetworkChange permits PutRoute, RemoveRoute {
+    sealed interface RouteChange extends NetworkChange {
         Prefix destination();
     }
 
-    /** A visitor for {@link LinkChange}. */
     interface LinkVisitor {
         void createInterface(CreateInterface change);
 
@@ -60,7 +49,6 @@ public sealed interface NetworkChange
         void deleteInterface(DeleteInterface change);
     }
 
-    /** A visitor for {@link PeerChange}. */
     interface PeerVisitor {
         void addPeer(AddPeer change);
 
@@ -194,11 +182,7 @@ public sealed interface NetworkChange
         }
     }
 
-    /**
-     * Sets the persistent keepalive interval of a peer.
-     *
-     * @param seconds 0 to disable; enabling it sends a packet immediately
-     */
+    /** Sets a peer's persistent keepalive interval, or disables it with 0. Enabling it sends a packet at once. */
     record SetKeepalive(int slot, PublicKey key, int seconds) implements PeerChange {
         @Override
         public void accept(PeerVisitor visitor) {

@@ -8,13 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The configuration of a peer on one WireGuard interface.
- *
- * @param endpoint null if this node is the responder or the endpoint is unknown
- * @param keepaliveSeconds 0 to disable
- * @param presharedKey {@link PresharedKey#NONE} if there is no PSK
- */
+/** The configuration of a peer on one WireGuard interface. Only the side that initiates has an endpoint. */
 public record PeerConfig(
         PublicKey key,
         Set<Prefix> allowedIps,

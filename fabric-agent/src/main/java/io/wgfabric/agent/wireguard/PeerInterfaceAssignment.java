@@ -15,7 +15,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which WireGuard interface (slot), main or spare, each peer uses after the next reconcile pass.
+ * Decides which WireGuard interface (slot), main or spare, carries each peer's traffic during a key rotation.
  *
  * <p>A peer migrates as soon as its target slot has a live session under the desired keys. Both ends then accept
  * traffic on both slots, so each can switch its route independently. A peer also migrates if its current slot has no
@@ -74,9 +74,8 @@ final class PeerInterfaceAssignment {
     /** Returns whether the interface's key is missing or differs from the desired key. */
     boolean needsRekey(int slot) {
         InterfaceKey key = desired.slot(slot);
-        return key != null
-                && !Objects.equals(
-                        key.privateKey().publicKey(), actual.slot(slot).publicKey());
+        PublicKey installed = actual.slot(slot).publicKey();
+        return key != null && !Objects.equals(key.privateKey().publicKey(), installed);
     }
 
     /** Returns whether the interface's key is replaced even if peers still use the old one. */
@@ -90,10 +89,7 @@ final class PeerInterfaceAssignment {
         return entry != null && entry.isLive(now);
     }
 
-    /**
-     * Returns whether the peer can be configured on the given WireGuard interface (main or spare). It can if its PSK is
-     * known, or if an existing entry already has a PSK or belongs to the interface's previous key.
-     */
+    /** Returns whether the peer's PSK on the given interface is known, or its existing entry can be kept. */
     private boolean isConfigurable(DesiredPeer peer, int slot) {
         PublicKey key = peer.key(slot);
         ActualPeer entry = key == null ? null : actual.slot(slot).peers().get(key);
@@ -101,11 +97,9 @@ final class PeerInterfaceAssignment {
                 || (entry != null && (needsRekey(slot) || !entry.presharedKey().isNone()));
     }
 
-    /**
-     * Returns whether the peer has a live session on the given WireGuard interface (main or spare). While the spare is
-     * being retired, the desired state no longer lists its peers, so the current owner of the prefix is checked.
-     */
+    /** Returns whether the peer has a live session on the given WireGuard interface. */
     private boolean hasWorkingSession(DesiredPeer peer, Prefix prefix, int slot) {
+        // The desired state no longer lists the peers of a spare interface that is being retired.
         boolean retiring = slot == SPARE && desired.spare() == null;
         return retiring
                 ? hasLiveSession(spareOwners.get(prefix), slot)

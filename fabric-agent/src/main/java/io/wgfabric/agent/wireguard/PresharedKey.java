@@ -9,7 +9,6 @@ import java.util.Base64;
  * constant time, and {@code toString} does not reveal it.
  */
 public final class PresharedKey {
-    /** The key length in bytes. */
     public static final int BYTES = 32;
 
     /** The all-zero key, which means that no PSK is used. */
@@ -21,11 +20,7 @@ public final class PresharedKey {
         this.bytes = bytes;
     }
 
-    /**
-     * Creates a key from a copy of the bytes.
-     *
-     * @throws IllegalArgumentException if the length is not 32 bytes
-     */
+    /** Creates a key from a copy of exactly 32 bytes. */
     public static PresharedKey of(byte[] bytes) {
         if (bytes.length != BYTES) {
             throw new IllegalArgumentException("pre-shared key must be 32 bytes, got " + bytes.length);
@@ -44,6 +39,10 @@ public final class PresharedKey {
 
     /** Returns the key as 64 lowercase ASCII hex digits for the UAPI. The caller must zero the array. */
     public byte[] secretHex() {
+        return toHex(bytes);
+    }
+
+    static byte[] toHex(byte[] bytes) {
         byte[] hex = new byte[2 * BYTES];
         for (int i = 0; i < BYTES; i++) {
             hex[2 * i] = (byte) Character.forDigit((bytes[i] >> 4) & 0xf, 16);

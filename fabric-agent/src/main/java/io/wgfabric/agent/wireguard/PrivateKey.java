@@ -12,7 +12,6 @@ import org.bouncycastle.math.ec.rfc7748.X25519;
  * and {@code toString} does not reveal it. After {@link #wipe}, only the public key remains available.
  */
 public final class PrivateKey {
-    /** The key length in bytes. */
     public static final int BYTES = 32;
 
     private final byte[] bytes;
@@ -26,18 +25,13 @@ public final class PrivateKey {
         this.publicKey = PublicKey.of(point);
     }
 
-    /** Generates a new random key. */
     public static PrivateKey generate(SecureRandom random) {
         byte[] bytes = new byte[BYTES];
         random.nextBytes(bytes);
         return new PrivateKey(clamp(bytes));
     }
 
-    /**
-     * Creates a key from a clamped copy of the bytes (RFC 7748 section 5).
-     *
-     * @throws IllegalArgumentException if the length is not 32 bytes
-     */
+    /** Creates a key from a clamped copy of exactly 32 bytes (RFC 7748 section 5). */
     public static PrivateKey of(byte[] bytes) {
         if (bytes.length != BYTES) {
             throw new IllegalArgumentException("private key must be 32 bytes, got " + bytes.length);
@@ -60,12 +54,7 @@ public final class PrivateKey {
         return publicKey;
     }
 
-    /**
-     * Returns a copy of the key bytes, to be stored encrypted or in a file that only its owner can read. The caller
-     * must zero it.
-     *
-     * @throws IllegalStateException if the key was wiped
-     */
+    /** Returns a copy of the key bytes, which the caller must zero. Throws if the key was wiped. */
     public byte[] secretBytes() {
         byte[] copy = bytes.clone();
         if (wiped) {
@@ -77,11 +66,7 @@ public final class PrivateKey {
     /** Returns the key as 64 lowercase ASCII hex digits for the UAPI. The caller must zero the array. */
     public byte[] secretHex() {
         byte[] raw = secretBytes();
-        byte[] hex = new byte[2 * BYTES];
-        for (int i = 0; i < BYTES; i++) {
-            hex[2 * i] = (byte) Character.forDigit((raw[i] >> 4) & 0xf, 16);
-            hex[2 * i + 1] = (byte) Character.forDigit(raw[i] & 0xf, 16);
-        }
+        byte[] hex = PresharedKey.toHex(raw);
         Arrays.fill(raw, (byte) 0);
         return hex;
     }

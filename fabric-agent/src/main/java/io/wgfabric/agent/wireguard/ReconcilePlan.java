@@ -9,7 +9,7 @@ import java.util.TreeSet;
  * The ordered changes that one reconcile pass should apply.
  *
  * @param changes may be applied partially; the next pass plans the remainder
- * @param pendingPeers the IDs of the nodes that await a handshake on their target interface slot
+ * @param pendingPeers the IDs of the nodes that await a handshake on the interface that they should use
  */
 public record ReconcilePlan(List<NetworkChange> changes, Set<String> pendingPeers) {
 
@@ -23,10 +23,7 @@ public record ReconcilePlan(List<NetworkChange> changes, Set<String> pendingPeer
         return changes.isEmpty() && pendingPeers.isEmpty();
     }
 
-    /**
-     * Returns whether applying this plan reaches the desired state. That holds if no peer is pending and all changes
-     * are peer changes, which need no follow-up.
-     */
+    /** Returns whether applying this plan reaches the desired state without another reconcile pass. */
     public boolean convergesWhenApplied() {
         return pendingPeers.isEmpty() && changes.stream().allMatch(NetworkChange.PeerChange.class::isInstance);
     }

@@ -14,11 +14,9 @@ import java.util.TreeSet;
  * packet enters the overlay or bypasses it.
  *
  * @param addresses this node's overlay addresses
- * @param pools the overlay address pools
  * @param remoteSubnets the subnets behind other nodes, excluding /0
  * @param localSubnets the subnets that this node routes for other nodes, excluding /0
  * @param attachedSubnets the subnets attached to this host's non-tunnel interfaces
- * @param wireGuardPorts WireGuard's UDP source ports
  * @param apiPorts the TCP ports on which this host serves as a manager
  * @param managers the managers' underlay endpoints
  * @param useExitNode whether traffic without a more specific route must use an exit node or be dropped

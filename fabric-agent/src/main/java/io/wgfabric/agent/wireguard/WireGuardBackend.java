@@ -54,11 +54,7 @@ public interface WireGuardBackend {
      */
     default void applyRouting(RouteConfig config) {}
 
-    /**
-     * Deletes the interfaces, if any, together with their addresses and routes.
-     *
-     * @throws NetworkConfigException if they cannot be deleted
-     */
+    /** Deletes the interfaces, if any, together with their addresses and routes. */
     void tearDown();
 
     /**
@@ -67,15 +63,9 @@ public interface WireGuardBackend {
      */
     default void onChange(Runnable listener) {}
 
-    /**
-     * Releases the resources that speed up {@link #read()}. The interfaces remain and the backend stays usable.
-     * Idempotent.
-     */
+    /** Releases the resources that speed up {@link #read()}. Idempotent; the backend stays usable. */
     default void release() {}
 
-    /**
-     * Returns the WireGuard implementation for display: {@code kernel} or a program name, with its version if known.
-     * Thread-safe.
-     */
+    /** Returns the WireGuard implementation's name and version, such as {@code kernel 1.0.0}. Thread-safe. */
     String description();
 }

@@ -1,9 +1,4 @@
-/**
- * The data plane of a node: the desired WireGuard state ({@link io.wgfabric.agent.wireguard.DesiredNetwork}), the
- * actual state ({@link io.wgfabric.agent.wireguard.ActualNetwork}), the pure function that diffs them
- * ({@link io.wgfabric.agent.wireguard.Reconciler}) and the backend that applies the changes
- * ({@link io.wgfabric.agent.wireguard.WireGuardBackend}).
- */
+/** The desired and actual state of a node's WireGuard interfaces, and the changes that reconcile them. */
 @NullMarked
 package io.wgfabric.agent.wireguard;
 

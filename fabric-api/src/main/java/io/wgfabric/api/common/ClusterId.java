@@ -1,9 +1,6 @@
 package io.wgfabric.api.common;
 
-/**
- * The unique ID of a cluster: {@code c-} followed by 13 base32hex characters (RFC 4648 section 7) that encode 64 random
- * or derived bits.
- */
+/** The unique ID of a cluster: {@code c-} followed by 64 bits as 13 base32hex characters (RFC 4648 section 7). */
 public record ClusterId(String text) implements Comparable<ClusterId> {
 
     public ClusterId {
@@ -19,7 +16,6 @@ public record ClusterId(String text) implements Comparable<ClusterId> {
         return new ClusterId(text);
     }
 
-    /** Returns whether the text is a valid cluster ID. */
     public static boolean isValid(String text) {
         return IdFormat.isValid("c-", text);
     }

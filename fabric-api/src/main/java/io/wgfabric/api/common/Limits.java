@@ -18,10 +18,7 @@ public final class Limits {
     public static final int MAX_MANAGERS = 9;
     /** The maximum number of nodes in a cluster. */
     public static final int MAX_NODES = 100_000;
-    /**
-     * The maximum number of stored join tokens. At the limit, a token that is no longer usable and has no remaining
-     * nodes is evicted.
-     */
+    /** The maximum number of stored join tokens. At the limit, an unusable token without nodes is evicted. */
     public static final int MAX_TOKENS = 10_000;
     /** The maximum use count of a join token that is not unlimited. */
     public static final int MAX_TOKEN_USES = 1_000_000;
@@ -31,10 +28,7 @@ public final class Limits {
     public static final Duration MIN_TOKEN_TTL = Duration.ofSeconds(1);
     /** The number of most recent command outcomes that are always retained, to deduplicate retried requests. */
     public static final int MIN_RETAINED_OUTCOMES = 20_000;
-    /**
-     * The minimum time for which a command's outcome is retained, to deduplicate retried requests. It is longer than
-     * any built-in client keeps retrying.
-     */
+    /** The minimum time for which a command's result is retained, to deduplicate retried requests. */
     public static final Duration OUTCOME_RETENTION = Duration.ofMinutes(1);
     /**
      * The maximum number of command outcomes that are retained to deduplicate retried requests. New commands are
@@ -45,26 +39,21 @@ public final class Limits {
     public static final int MAX_REMOVED_MANAGERS = 1_000;
     /** The maximum number of audit entries in the state. Older entries survive only in exports. */
     public static final int MAX_AUDIT_ENTRIES = 10_000;
-    /** The maximum number of entries in the routine audit log. */
+    /** The maximum number of entries in the audit log of automatic commands and nodes' own updates. */
     public static final int MAX_ROUTINE_AUDIT_ENTRIES = 2_000;
     /** The delay before the address of a removed node can be allocated to another node. */
     public static final Duration ADDRESS_COOL_DOWN = Duration.ofHours(1);
-    /**
-     * The default time for which an ephemeral node can be offline before it is removed. Its token can override this.
-     */
+    /** How long an ephemeral node can be offline before it is removed, unless its token says otherwise. */
     public static final Duration DEFAULT_EPHEMERAL_GRACE = Duration.ofMinutes(5);
-    /**
-     * The shortest configurable time for which an ephemeral node can be offline before it is removed. It is longer than
-     * the time needed to mark a node offline.
-     */
+    /** The shortest configurable time for which an ephemeral node can be offline before it is removed. */
     public static final Duration MIN_EPHEMERAL_GRACE = Duration.ofSeconds(15);
     /** The longest configurable time for which an ephemeral node can be offline before it is removed. */
     public static final Duration MAX_EPHEMERAL_GRACE = Duration.ofDays(30);
     /** The maximum duration of a quarantine that has an expiry. */
     public static final Duration MAX_QUARANTINE_DURATION = Duration.ofDays(366);
-    /** The maximum number of tombstones of removed nodes. The oldest are evicted. */
+    /** The maximum number of records of removed nodes. The oldest are evicted. */
     public static final int MAX_TOMBSTONES = 1_000;
-    /** The time for which the tombstone of a removed node is visible. */
+    /** The time for which the record of a removed node is visible. */
     public static final Duration TOMBSTONE_RETENTION = Duration.ofDays(30);
 
     /** The maximum number of address reservations in a cluster. */

@@ -4,10 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/**
- * A human-readable message whose template and arguments are kept apart, so that it can be rendered in another wording.
- * {@link #toString} returns the text.
- */
+/** A human-readable message whose template and arguments are kept apart, so that it can be reworded. */
 public final class Message {
     private final String template;
     private final List<Object> arguments;
@@ -18,7 +15,7 @@ public final class Message {
     }
 
     /**
-     * Creates a message.
+     * Creates a human-readable message from a template and its arguments.
      *
      * @param template a constant whose only placeholder is {@code %s}, which does not depend on the locale
      * @param arguments the values of the placeholders, which can be messages themselves

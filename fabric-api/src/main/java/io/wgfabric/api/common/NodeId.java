@@ -19,7 +19,6 @@ public record NodeId(String text) implements Comparable<NodeId> {
         return new NodeId(text);
     }
 
-    /** Returns whether the text is a valid node ID. */
     public static boolean isValid(String text) {
         return IdFormat.isValid("n-", text);
     }

@@ -1,9 +1,6 @@
 package io.wgfabric.api.common;
 
-/**
- * The unique ID of an operator: {@code o-} followed by 13 base32hex characters (RFC 4648 section 7) that encode 64
- * random or derived bits.
- */
+/** The unique ID of an operator: {@code o-} followed by 64 bits as 13 base32hex characters (RFC 4648). */
 public record OperatorId(String text) implements Comparable<OperatorId> {
 
     public OperatorId {
@@ -19,7 +16,6 @@ public record OperatorId(String text) implements Comparable<OperatorId> {
         return new OperatorId(text);
     }
 
-    /** Returns whether the text is a valid operator ID. */
     public static boolean isValid(String text) {
         return IdFormat.isValid("o-", text);
     }

@@ -1,9 +1,6 @@
 package io.wgfabric.api.common;
 
-/**
- * The unique, non-secret ID of a join token: {@code t-} followed by 13 base32hex characters (RFC 4648 section 7) that
- * encode 64 random or derived bits.
- */
+/** The non-secret ID of a join token: {@code t-} followed by 64 bits as 13 base32hex characters (RFC 4648). */
 public record TokenId(String text) implements Comparable<TokenId> {
 
     public TokenId {
@@ -19,7 +16,6 @@ public record TokenId(String text) implements Comparable<TokenId> {
         return new TokenId(text);
     }
 
-    /** Returns whether the text is a valid token ID. */
     public static boolean isValid(String text) {
         return IdFormat.isValid("t-", text);
     }

@@ -79,10 +79,7 @@ public final class Address implements Comparable<Address> {
         return bytes.clone();
     }
 
-    /**
-     * Returns this address with all but the first {@code length} bits cleared, or this instance if they are already
-     * zero.
-     */
+    /** Returns this address with all but the first {@code length} bits cleared. */
     Address masked(int length) {
         byte[] masked = bytes;
         for (int i = length / Byte.SIZE; i < bytes.length; i++) {
@@ -117,11 +114,7 @@ public final class Address implements Comparable<Address> {
         return step(-1, (byte) -1);
     }
 
-    /**
-     * Adds 1 or -1 to this address.
-     *
-     * @param carryValue the resulting byte value that indicates a carry into the next more significant byte
-     */
+    /** Adds 1 or -1 to this address. A byte that becomes {@code carryValue} carries into the one before it. */
     private Address step(int delta, byte carryValue) {
         byte[] result = bytes.clone();
         for (int i = result.length - 1; i >= 0; i--) {
@@ -163,10 +156,7 @@ public final class Address implements Comparable<Address> {
         return toCompressedString();
     }
 
-    /**
-     * Formats an IPv6 address as in RFC 5952 section 4: lower case, no leading zeros, and "::" for the first longest
-     * run of two or more zero groups.
-     */
+    /** Formats an IPv6 address as in RFC 5952 section 4, with "::" for the first longest run of zero groups. */
     private String toCompressedString() {
         int[] groups = new int[8];
         for (int i = 0; i < 8; i++) {

@@ -23,10 +23,7 @@ public record DnsSettings(
     private static final Pattern DOMAIN_PATTERN =
             Pattern.compile("(?=.{1,128}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*");
 
-    /**
-     * The default settings, with the domain {@code fabric.internal}. The {@code internal} TLD is permanently reserved
-     * for private use.
-     */
+    /** The default settings, with the domain {@code fabric.internal}, whose TLD is reserved for private use. */
     public static final DnsSettings DEFAULT = new DnsSettings("fabric.internal", List.of());
 
     /**
@@ -66,17 +63,12 @@ public record DnsSettings(
         return upstreams == null ? List.of() : upstreams;
     }
 
-    /**
-     * Returns a copy in which the given upstream replaces any existing one for its domain. An upstream without servers
-     * removes the domain.
-     */
+    /** Returns a copy with the given DNS servers for a private domain. An empty server list removes the domain. */
     public DnsSettings withUpstream(Upstream upstream) {
         Stream<Upstream> others = upstreams().stream().filter(entry -> !entry.domain.equals(upstream.domain));
-        return new DnsSettings(
-                domain,
-                records,
-                Stream.concat(others, Stream.of(upstream))
-                        .filter(entry -> !entry.servers.isEmpty())
-                        .toList());
+        List<Upstream> updated = Stream.concat(others, Stream.of(upstream))
+                .filter(entry -> !entry.servers.isEmpty())
+                .toList();
+        return new DnsSettings(domain, records, updated);
     }
 }

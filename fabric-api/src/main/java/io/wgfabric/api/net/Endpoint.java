@@ -1,10 +1,6 @@
 package io.wgfabric.api.net;
 
-/**
- * The IP address and UDP or TCP port of a socket outside the overlay network. Immutable.
- *
- * @param port 1 to 65535
- */
+/** The IP address and UDP or TCP port (1 to 65535) of a socket outside the overlay network. Immutable. */
 public record Endpoint(Address address, int port) implements Comparable<Endpoint> {
     private static final String INVALID_FORMAT = "invalid endpoint: expected ADDRESS:PORT, or [ADDRESS]:PORT for IPv6";
 

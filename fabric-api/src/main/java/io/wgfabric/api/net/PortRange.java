@@ -67,7 +67,6 @@ public record PortRange(Protocol protocol, int first, int last) {
                 "invalid ports: expected a form such as tcp/5432, udp/53, tcp/8000-8100, tcp, udp or icmp");
     }
 
-    /** Returns whether this range covers all ports of its protocol. */
     public boolean isAllPorts() {
         return first == 0 && last == MAX_PORT;
     }

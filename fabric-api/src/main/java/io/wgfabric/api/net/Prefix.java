@@ -83,7 +83,6 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
         return contains(other.address) || other.contains(address);
     }
 
-    /** Returns the number of addresses in this prefix. */
     public BigInteger size() {
         return BigInteger.ONE.shiftLeft(address.bits() - length);
     }
@@ -100,11 +99,7 @@ public record Prefix(Address address, int length) implements Comparable<Prefix> 
         return Address.of(address.value().add(index), address.bits() / 8);
     }
 
-    /**
-     * Returns the address at the given zero-based index.
-     *
-     * @throws IllegalArgumentException if the index is out of range
-     */
+    /** Returns the address at the given zero-based index, like {@link #at(BigInteger)}. */
     public Address at(long index) {
         return at(BigInteger.valueOf(index));
     }

@@ -8,7 +8,6 @@ import java.util.Base64;
  * printed by {@code wg}. Immutable.
  */
 public final class PublicKey implements Comparable<PublicKey> {
-    /** The length of a key, in bytes. */
     public static final int BYTES = 32;
 
     private static final int TEXT_LENGTH = 44;

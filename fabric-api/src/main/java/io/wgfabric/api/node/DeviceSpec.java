@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param routes the subnet routes of the device, which are approved immediately
  * @param sameSite see {@code Command.ApproveRoutes}
  * @param ttl how long until the device is removed, from 1 second to {@code Limits.MAX_DEVICE_TTL}; null for no expiry
- * @param presharedKey the sealed PSK that the device shares with the gateways; null for none
+ * @param presharedKey the encrypted PSK that the device shares with the gateways; null for none
  */
 public record DeviceSpec(
         NodeId id,

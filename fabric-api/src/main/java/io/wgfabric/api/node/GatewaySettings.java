@@ -18,19 +18,13 @@ import java.util.regex.Pattern;
  * @param addresses the shared overlay addresses, at most one per family; the first also serves DNS
  */
 public record GatewaySettings(PublicKey key, String host, int port, List<Address> addresses) {
-    /**
-     * The default UDP port on which gateways listen for devices. It follows the default ports of the main and spare
-     * WireGuard interfaces.
-     */
+    /** The default UDP port on which gateways listen for devices. */
     public static final int DEFAULT_PORT = 51_822;
 
     /** The node name under which the gateways' shared overlay addresses are reserved. No node can use it. */
     public static final NodeName RESERVED_NAME = new NodeName("fabric-gateways");
 
-    /**
-     * The host syntax that all WireGuard clients accept. Android rejects the whole file if the host contains an
-     * underscore.
-     */
+    /** The host syntax that all WireGuard clients accept. Android rejects underscores. */
     private static final Pattern HOST_PATTERN = Pattern.compile("[a-z0-9][a-z0-9.-]{0,252}|[0-9a-f:]{2,39}");
 
     /**

@@ -40,7 +40,7 @@ public record KeyRotation(Phase phase, Instant began, Revision since) {
         return phase == Phase.MOVE_OUT || phase == Phase.REKEY_MAIN;
     }
 
-    /** Returns whether other nodes need a spare interface for this node in this phase. */
+    /** Returns whether other nodes need their spare WireGuard interface in this phase of the key rotation. */
     public boolean usesSpare() {
         return isOnSpare() || phase == Phase.MOVE_BACK;
     }

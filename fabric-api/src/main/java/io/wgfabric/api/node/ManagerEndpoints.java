@@ -39,7 +39,7 @@ public record ManagerEndpoints(
         }
     }
 
-    /** Creates the endpoints of a manager that supports only the initial feature level. */
+    /** Creates the endpoints of a manager that supports only the commands of the first release. */
     public ManagerEndpoints(String api, String replication) {
         this(api, replication, null, null);
     }

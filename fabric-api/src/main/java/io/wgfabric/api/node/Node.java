@@ -111,10 +111,7 @@ public record Node(
         return enrollment.role == Role.DEVICE;
     }
 
-    /**
-     * Returns whether devices connect through this node. Only a hub can be a gateway, because a gateway forwards their
-     * traffic.
-     */
+    /** Returns whether devices (WireGuard clients without an agent) connect through this hub. */
     public boolean isGateway() {
         return id.equals(routing().gateway()) && isHub();
     }
@@ -201,11 +198,7 @@ public record Node(
         return connectivity.services;
     }
 
-    /**
-     * Returns a copy with the given lifecycle state.
-     *
-     * @param until when the state expires; null for no expiry
-     */
+    /** Returns a copy with the given lifecycle state, which expires at {@code until} unless that is null. */
     public Node withState(State state, Instant since, String cause, @Nullable Instant until, Actor by) {
         return new Node(id, name, tags, enrollment, new Status(state, since, cause, until, by), keyState, connectivity);
     }
@@ -228,14 +221,8 @@ public record Node(
     }
 
     public Node withEndpoints(NodeEndpoints endpoints, @Nullable ManagerEndpoints services) {
-        return new Node(
-                id,
-                name,
-                tags,
-                enrollment,
-                status,
-                keyState,
-                new Connectivity(endpoints, services, connectivity.routing));
+        Connectivity updated = new Connectivity(endpoints, services, connectivity.routing);
+        return new Node(id, name, tags, enrollment, status, keyState, updated);
     }
 
     public Node withRouting(NodeRouting routing) {
@@ -249,22 +236,17 @@ public record Node(
      */
     public Node clampTimesTo(Instant now) {
         Instant until = status.until == null ? null : now.plus(Duration.between(status.since, status.until));
-        KeyRotation currentRotation = rotation();
-        return new Node(
-                id,
-                name,
-                tags,
-                joined().isAfter(now)
-                        ? new Enrollment(
-                                role(), addresses(), token(), now, ephemeral(), enrollment.grace, enrollment.ttl)
-                        : enrollment,
-                status.since.isAfter(now) ? new Status(state(), now, status.cause, until, status.by) : status,
-                new KeyState(
-                        keys(),
-                        keyState.since != null && keyState.since.isAfter(now) ? now : keyState.since,
-                        currentRotation != null && currentRotation.began().isAfter(now)
-                                ? new KeyRotation(currentRotation.phase(), now, currentRotation.since())
-                                : currentRotation),
-                connectivity);
+        Status newStatus =
+                status.since.isAfter(now) ? new Status(state(), now, status.cause, until, status.by) : status;
+        Enrollment newEnrollment = joined().isAfter(now)
+                ? new Enrollment(role(), addresses(), token(), now, ephemeral(), enrollment.grace, enrollment.ttl)
+                : enrollment;
+        Instant keysSince = keyState.since != null && keyState.since.isAfter(now) ? now : keyState.since;
+        KeyRotation rotation = rotation();
+        if (rotation != null && rotation.began().isAfter(now)) {
+            rotation = new KeyRotation(rotation.phase(), now, rotation.since());
+        }
+        KeyState newKeys = new KeyState(keys(), keysSince, rotation);
+        return new Node(id, name, tags, newEnrollment, newStatus, newKeys, connectivity);
     }
 }

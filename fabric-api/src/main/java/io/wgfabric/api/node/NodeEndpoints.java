@@ -52,7 +52,7 @@ public record NodeEndpoints(
         checkPort(sparePort);
     }
 
-    /** Creates endpoints without a reflexive candidate. */
+    /** Creates the endpoints of a node that is not known to be behind a NAT. */
     public NodeEndpoints(List<Address> addresses, int mainPort, int sparePort) {
         this(addresses, mainPort, sparePort, null);
     }

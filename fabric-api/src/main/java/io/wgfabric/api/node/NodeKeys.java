@@ -60,11 +60,7 @@ public record NodeKeys(
         return generation == null ? 0 : generation;
     }
 
-    /**
-     * Returns a copy with a new key for the given WireGuard interface (main or spare).
-     *
-     * @param generation the PSK generation of the new key; 0 for no PSK
-     */
+    /** Returns a copy with a new key for the given WireGuard interface. A PSK generation of 0 means no PSK. */
     public NodeKeys withKey(InterfaceSlot slot, PublicKey key, int generation) {
         Integer storedGeneration = nullIfZero(generation);
         return slot == InterfaceSlot.MAIN

@@ -6,10 +6,9 @@ import java.time.Instant;
 import java.util.Objects;
 
 /**
- * The tombstone of a removed node.
+ * The record that remains of a node after it is removed from the cluster.
  *
  * @param node the node as it was at removal; its name, keys and addresses may since have been reused
- * @param removed the time of removal
  * @param cause the human-readable reason for the removal
  * @param by the actor that removed the node; the node itself if it left
  */

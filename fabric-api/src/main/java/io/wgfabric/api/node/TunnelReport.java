@@ -37,11 +37,7 @@ public record TunnelReport(
         }
     }
 
-    /**
-     * Returns the report for a direct, non-relayed tunnel.
-     *
-     * @param handshakeSeconds the handshake age, capped at the maximum; null if there was no handshake
-     */
+    /** Returns the report for a direct tunnel. The handshake age is capped, and null if there was no handshake. */
     public static TunnelReport direct(NodeId other, @Nullable Long handshakeSeconds) {
         return new TunnelReport(other, handshakeSeconds == null ? null : Math.min(handshakeSeconds, MAX_SECONDS), null);
     }

@@ -8,8 +8,6 @@ import org.jspecify.annotations.Nullable;
  * An ACL rule that allows connections from a set of sources to ports of a set of destinations. Reply traffic needs no
  * rule of its own. Immutable.
  *
- * @param from the sources that may initiate connections
- * @param to the nodes and subnets that they may connect to
  * @param ports the allowed ports; null or empty for all ports and protocols
  */
 public record AccessRule(

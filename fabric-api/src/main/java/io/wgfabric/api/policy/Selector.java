@@ -25,7 +25,6 @@ import java.util.regex.Pattern;
  *     text
  */
 public record Selector(Kind kind, String value) implements Comparable<Selector> {
-    /** The types of selector. */
     public enum Kind {
         ANY,
         INTERNET,

@@ -5,7 +5,6 @@ import java.util.Objects;
 /**
  * The principal that submits a command, used for authorization and in the audit log.
  *
- * @param kind the type of principal
  * @param id the principal's ID within that kind, 1 to {@link #MAX_LENGTH} characters; for a join, the token ID
  * @param from the network address that the request came from; empty if it originated in this process
  */

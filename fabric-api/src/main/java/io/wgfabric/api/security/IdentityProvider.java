@@ -72,10 +72,7 @@ public record IdentityProvider(
         }
     }
 
-    /**
-     * Returns whether the URL uses HTTPS, or HTTP on a loopback address, so that requests to it cannot be intercepted
-     * on the network.
-     */
+    /** Returns whether the URL uses HTTPS, or HTTP on a loopback address, and so cannot be intercepted. */
     public static boolean isSecureUrl(String url) {
         return SECURE_URL_PATTERN.matcher(url).matches();
     }

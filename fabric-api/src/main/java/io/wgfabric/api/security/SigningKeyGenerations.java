@@ -26,7 +26,7 @@ public record SigningKeyGenerations(int oldest, int used, int newest, Instant si
         }
     }
 
-    /** Returns true unless a rotation is in progress. */
+    /** Returns whether no rotation of the signing key is in progress. */
     public boolean isStable() {
         return oldest == newest;
     }
