@@ -16,12 +16,7 @@ public final class AuditVerifier {
     private @Nullable AuditEntry first;
     private @Nullable AuditEntry last;
 
-    /**
-     * Verifies the next entry and returns a one-line error that names it, or null if it is valid. Do not call again
-     * after an error.
-     *
-     * @param previousHash the predecessor hash that the entry claims
-     */
+    /** Verifies the next entry and returns an error message, or null if it is valid. Do not call after an error. */
     public @Nullable String check(Bytes previousHash, AuditEntry entry) {
         AuditEntry previous = last;
         if (previous != null && entry.number() != previous.number() + 1) {
@@ -42,12 +37,10 @@ public final class AuditVerifier {
         return null;
     }
 
-    /** Returns the first verified entry, or null if there is none. */
     public @Nullable AuditEntry first() {
         return first;
     }
 
-    /** Returns the last verified entry, or null if there is none. */
     public @Nullable AuditEntry last() {
         return last;
     }

@@ -25,8 +25,7 @@ final class DeterministicIdGenerator {
 
     private static long hash(String kind, ClusterId cluster, String requester, RequestId request) {
         String text = kind + '\n' + cluster + '\n' + requester + '\n' + request;
-        return ByteBuffer.wrap(
-                        Bytes.sha256(text.getBytes(StandardCharsets.UTF_8)).toArray())
-                .getLong();
+        Bytes hash = Bytes.sha256(text.getBytes(StandardCharsets.UTF_8));
+        return ByteBuffer.wrap(hash.toArray()).getLong();
     }
 }

@@ -65,11 +65,6 @@ public final class DeviceAdmission {
     private final NodePresenceTracker presence;
     private final Function<FabricView, Bytes> sealingKey;
 
-    /**
-     * Creates the service that adds devices to the cluster.
-     *
-     * @param sealingKey returns the sealing key for a view
-     */
     public DeviceAdmission(
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
@@ -92,8 +87,6 @@ public final class DeviceAdmission {
     /**
      * Adds a device that presents a join token. Rejections are counted rather than written to the Raft log, because any
      * client can cause them.
-     *
-     * @param remoteAddress the client's network address, for the audit log
      */
     public CompletionStage<DeviceConfig> join(
             DeviceJoinRequest join, RequestId request, PublicKey key, String remoteAddress) {
@@ -108,11 +101,7 @@ public final class DeviceAdmission {
         return fabric.freshView().thenCompose(view -> admit(view, actor, request, token, join.device(), key));
     }
 
-    /**
-     * Configures the managers as device gateways if the cluster has never had any, and returns the new state.
-     *
-     * @param exit whether the gateways must be exit nodes
-     */
+    /** Makes the managers the gateways for devices (as exit nodes, if {@code exit}) unless gateways were ever set. */
     public CompletionStage<FabricView> ensureGateways(boolean exit) {
         return fabric.freshView().thenCompose(view -> {
             if (gatewaySettings(view) != null) {
@@ -120,7 +109,11 @@ public final class DeviceAdmission {
             }
             InternalCommand.SetGateways initial =
                     setGatewaysCommand(view, new SetGatewaysRequest(null, null, null, null));
-            requireExitNodes(exit, initial.nodes().stream().flatMap(id -> view.node(id).stream()));
+            requireExitNodes(
+                    exit,
+                    initial.nodes().stream()
+                            .flatMap(id -> view.node(id).stream())
+                            .toList());
             return fabric.submit(Actor.system("devices"), new RequestId("gateways:" + UUID.randomUUID()), initial)
                     .thenApply(outcome -> {
                         // Another manager may have configured the gateways concurrently.
@@ -144,8 +137,8 @@ public final class DeviceAdmission {
         if (view.node(id).isPresent()) {
             return CompletableFuture.completedStage(config(view, id, key, exit));
         }
-        Bytes presharedKey =
-                view.cluster().orElseThrow().presharedKeys().on() ? Bytes.of(SecretCipher.generateKey()) : null;
+        boolean usesPsk = view.cluster().orElseThrow().presharedKeys().on();
+        Bytes presharedKey = usesPsk ? Bytes.of(SecretCipher.generateKey()) : null;
         DeviceSpec device = new DeviceSpec(
                 id,
                 spec.name(),
@@ -156,8 +149,8 @@ public final class DeviceAdmission {
                 Boolean.TRUE.equals(spec.sameSite()),
                 spec.ttlSeconds() == null ? null : Duration.ofSeconds(spec.ttlSeconds()),
                 seal(view, DeviceHandler.pskSecretName(id), presharedKey));
-        Command command = new InternalCommand.AddDevice(
-                token, device, view.sealingKeyState().generation());
+        int generation = view.sealingKeyState().generation();
+        Command command = new InternalCommand.AddDevice(token, device, generation);
         // Keep the client's request ID out of the audit log: a retry with it returns the PSK.
         RequestId derivedRequestId = new RequestId("device:" + id);
         return fabric.dryRun(actor, derivedRequestId, command)
@@ -166,21 +159,20 @@ public final class DeviceAdmission {
                         rejections.record("join", rejected.rejection().reason(), actor.from());
                         throw new RejectedException(rejected.rejection());
                     }
-                    requireExitNodes(exit, gateways(view).stream());
+                    requireExitNodes(exit, gateways(view));
                     return fabric.submitOnce(actor, derivedRequestId, latest -> command);
                 })
                 .thenApply(Outcome::orThrow)
                 .thenApply(accepted -> config(fabric.view(), id, key, exit));
     }
 
-    private static void requireExitNodes(boolean exit, Stream<Node> gateways) {
-        gateways.filter(node -> exit && node.routing().approved().stream().noneMatch(subnet -> subnet.length() == 0))
-                .findFirst()
-                .ifPresent(node -> {
-                    throw invalid(
-                            "gateway " + node.name()
-                                    + " is not an exit node; run 'fabric peer advertise-routes 0.0.0.0/0,::/0' on it and approve the routes");
-                });
+    private static void requireExitNodes(boolean exit, List<Node> gateways) {
+        for (Node node : gateways) {
+            if (exit && node.routing().approved().stream().noneMatch(subnet -> subnet.length() == 0)) {
+                throw invalid("gateway " + node.name() + " is not an exit node;"
+                        + " run 'fabric peer advertise-routes 0.0.0.0/0,::/0' on it and approve the routes");
+            }
+        }
     }
 
     private DeviceConfig config(FabricView view, NodeId id, PublicKey key, boolean exit) {
@@ -205,10 +197,7 @@ public final class DeviceAdmission {
                 allowedIps);
     }
 
-    /**
-     * Returns the subnet routes of other nodes. Excludes subnets that contain a gateway's endpoint, which would route
-     * the tunnel through itself.
-     */
+    /** Returns other nodes' subnets, except those with a gateway's endpoint, which would cause a routing loop. */
     private static Stream<Prefix> remoteSubnets(FabricView view, Node device) {
         List<Prefix> excluded = new ArrayList<>(device.routing().approved());
         gateways(view)
@@ -219,19 +208,16 @@ public final class DeviceAdmission {
                 .filter(subnet -> subnet.length() > 0 && excluded.stream().noneMatch(subnet::overlaps));
     }
 
-    /** Updates the gateway configuration. A retry with the same request ID does not generate another key. */
+    /** Changes the gateways through which devices connect. A retry with the same request ID makes no second key. */
     public CompletionStage<GatewayList> setGateways(Actor actor, RequestId request, SetGatewaysRequest spec) {
         return updateGateways(actor, request, spec, view -> setGatewaysCommand(view, spec));
     }
 
-    /**
-     * Imports the peers of an existing WireGuard server as devices, so that the gateways can replace it. Skips peers
-     * that are already devices.
-     */
+    /** Imports the peers of an existing WireGuard server as devices, skipping those that are already devices. */
     public CompletionStage<GatewayList> importServer(Actor actor, RequestId request, DeviceImportRequest server) {
         return updateGateways(actor, request, server, view -> {
             List<Node> nodes = selectGateways(view, server.gateways());
-            requireExitNodes(server.exit(), nodes.stream());
+            requireExitNodes(server.exit(), nodes);
             GatewaySettings settings =
                     mergeSettings(view, server.gateways(), nodes, publicKey(server.privateKey()), server.addresses());
             GatewaySettings current = gatewaySettings(view);
@@ -259,16 +245,9 @@ public final class DeviceAdmission {
     private DeviceSpec toDevice(FabricView view, RequestId request, ImportedPeer peer) {
         NodeId id = DeterministicIdGenerator.node(
                 keyring.cluster(), peer.publicKey().toString(), request);
+        Bytes psk = seal(view, DeviceHandler.pskSecretName(id), peer.presharedKey());
         return new DeviceSpec(
-                id,
-                peer.name(),
-                peer.publicKey(),
-                peer.addresses(),
-                new TreeSet<>(),
-                peer.routes(),
-                false,
-                null,
-                seal(view, DeviceHandler.pskSecretName(id), peer.presharedKey()));
+                id, peer.name(), peer.publicKey(), peer.addresses(), new TreeSet<>(), peer.routes(), false, null, psk);
     }
 
     private CompletionStage<GatewayList> updateGateways(
@@ -291,9 +270,9 @@ public final class DeviceAdmission {
         List<Node> nodes = selectGateways(view, spec);
         Bytes generatedKey = Bytes.of(SecretCipher.generateKey());
         PublicKey retainedKey = current == null || Boolean.TRUE.equals(spec.newKey()) ? null : current.key();
+        PublicKey key = retainedKey == null ? publicKey(generatedKey) : retainedKey;
         return new InternalCommand.SetGateways(
-                mergeSettings(
-                        view, spec, nodes, retainedKey == null ? publicKey(generatedKey) : retainedKey, List.of()),
+                mergeSettings(view, spec, nodes, key, List.of()),
                 nodes.stream().map(Node::id).toList(),
                 view.sealingKeyState().generation(),
                 retainedKey == null ? seal(view, DeviceHandler.GATEWAY_KEY_NAME, generatedKey) : null,
@@ -328,15 +307,10 @@ public final class DeviceAdmission {
                         .map(Address::toString))
                 .orElseThrow(() -> invalid(
                         "no gateway is available for devices; choose a hub with 'fabric device gateways NODE'"));
-        return new GatewaySettings(
-                key,
-                host,
-                Objects.requireNonNullElse(
-                        spec.port(), current == null ? GatewaySettings.DEFAULT_PORT : current.port()),
-                addresses);
+        int currentPort = current == null ? GatewaySettings.DEFAULT_PORT : current.port();
+        return new GatewaySettings(key, host, Objects.requireNonNullElse(spec.port(), currentPort), addresses);
     }
 
-    /** Returns the gateway nodes and their shared settings in the given cluster state. */
     public static GatewayList list(FabricView view) {
         return new GatewayList(gateways(view).stream().map(Node::name).sorted().toList(), gatewaySettings(view));
     }

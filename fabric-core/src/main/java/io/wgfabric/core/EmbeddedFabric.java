@@ -1,5 +1,6 @@
 package io.wgfabric.core;
 
+import io.wgfabric.api.Command;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Rejection;
@@ -26,6 +27,7 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -42,10 +44,7 @@ public final class EmbeddedFabric implements AutoCloseable {
     private final TokenIssuer tokens;
     private final NodeAdmission admission;
 
-    /**
-     * Assembles a fabric from a manager's components. Applications obtain an instance from the manager or from
-     * {@link #inMemory}.
-     */
+    /** Assembles a fabric from a manager's components. Applications use the manager or {@link #inMemory} instead. */
     public EmbeddedFabric(
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
@@ -66,13 +65,9 @@ public final class EmbeddedFabric implements AutoCloseable {
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
         NetmapPublisher netmaps = new NetmapPublisher(keyring::signer);
         RejectionAggregator rejections = new RejectionAggregator();
-        return new EmbeddedFabric(
-                fabric,
-                keyring,
-                netmaps,
-                rejections,
-                new NodeAdmission(
-                        fabric, keyring, netmaps, rejections, view -> sealingKey, fabric.clock(), node -> false));
+        NodeAdmission admission = new NodeAdmission(
+                fabric, keyring, netmaps, rejections, view -> sealingKey, fabric.clock(), node -> false);
+        return new EmbeddedFabric(fabric, keyring, netmaps, rejections, admission);
     }
 
     /** Creates an in-memory fabric whose state is lost when the process exits. */
@@ -108,10 +103,7 @@ public final class EmbeddedFabric implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns whether the log has no cluster yet. Confirms this with a quorum, retrying because a member that has just
-     * started is empty and needs time to connect.
-     */
+    /** Asks a quorum whether no cluster exists yet. Retries, because a member that just started needs to connect. */
     private static boolean needsBootstrap(Fabric fabric) {
         long deadline = System.nanoTime() + ReplicatedFabric.TIMEOUT.toNanos();
         while (fabric.view().cluster().isEmpty()) {
@@ -138,34 +130,31 @@ public final class EmbeddedFabric implements AutoCloseable {
         OperatorCredential unusedCredential = OperatorCredential.generate();
         Operator admin =
                 new Operator(unusedCredential.id(), "application", Operator.AccessLevel.ADMIN, unusedCredential.hash());
+        Actor actor = Actor.system("bootstrap");
+        SecretCipher cipher = new SecretCipher(sealingKey.toArray());
+        Command command = ClusterKeyring.bootstrap(cluster, pools, cipher, admin, clock.instant());
+        Outcome outcome = await(fabric.submit(actor, new RequestId("bootstrap:" + cluster), command));
+        if (outcome instanceof Outcome.Rejected rejected
+                && rejected.rejection().reason() == Rejection.Reason.ALREADY_BOOTSTRAPPED) {
+            // Another member bootstrapped first, and its cluster has been replicated here.
+            return;
+        }
+        outcome.orThrow();
+        // Existing members must run the same version. Later feature level changes are up to the application.
+        Command raiseLevel = new InternalCommand.RaiseLevel(FeatureLevels.LATEST);
+        await(fabric.submit(actor, new RequestId("level:" + cluster), raiseLevel))
+                .orThrow();
+    }
+
+    private static Outcome await(CompletionStage<Outcome> stage) {
         try {
-            Outcome outcome = fabric.submit(
-                            Actor.system("bootstrap"),
-                            new RequestId("bootstrap:" + cluster),
-                            ClusterKeyring.bootstrap(
-                                    cluster, pools, new SecretCipher(sealingKey.toArray()), admin, clock.instant()))
-                    .toCompletableFuture()
-                    .join();
-            if (outcome instanceof Outcome.Rejected rejected
-                    && rejected.rejection().reason() == Rejection.Reason.ALREADY_BOOTSTRAPPED) {
-                // Another member bootstrapped first, and its cluster has been replicated here.
-                return;
-            }
-            outcome.orThrow();
-            // Existing members must run the same version. Later feature level changes are up to the application.
-            fabric.submit(
-                            Actor.system("bootstrap"),
-                            new RequestId("level:" + cluster),
-                            new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
-                    .toCompletableFuture()
-                    .join()
-                    .orThrow();
+            return stage.toCompletableFuture().join();
         } catch (CompletionException e) {
             throw unwrap(e);
         }
     }
 
-    /** Returns the underlying fabric, which provides commands, views and events. */
+    /** Returns the API for submitting commands, reading the cluster state and watching for changes. */
     public Fabric fabric() {
         return fabric;
     }
@@ -179,30 +168,25 @@ public final class EmbeddedFabric implements AutoCloseable {
         return new Tenant(fabric, tokens, name);
     }
 
-    /** Sets the authorizer that can veto subsequent changes. Denials are counted in {@link #rejections}. */
+    /** Sets a callback that can veto subsequent changes to the cluster. Denials are counted in {@link #rejections}. */
     public void setAuthorizer(Authorizer authorizer) {
         fabric.setAuthorizer(attempt -> authorizer.allow(attempt).thenApply(allowed -> {
             if (!allowed) {
-                rejections.record(
-                        attempt.action(),
-                        Rejection.Reason.NOT_ALLOWED,
-                        attempt.actor().from());
+                String from = attempt.actor().from();
+                rejections.record(attempt.action(), Rejection.Reason.NOT_ALLOWED, from);
             }
             return allowed;
         }));
     }
 
-    /** Returns the join token issuer. */
     public TokenIssuer tokens() {
         return tokens;
     }
 
-    /** Returns the service that admits nodes with a join token. */
     public NodeAdmission admission() {
         return admission;
     }
 
-    /** Returns the publisher of signed netmaps. */
     public NetmapPublisher netmaps() {
         return netmaps;
     }

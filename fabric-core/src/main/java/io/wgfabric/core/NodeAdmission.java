@@ -67,12 +67,6 @@ public final class NodeAdmission {
     private final InstantSource clock;
     private final Predicate<NodeId> isOffline;
 
-    /**
-     * Creates the service that admits nodes to the cluster.
-     *
-     * @param sealingKey returns the sealing key for a view; a joining manager receives it
-     * @param isOffline tests whether a node has stopped sending heartbeats
-     */
     public NodeAdmission(
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
@@ -140,18 +134,13 @@ public final class NodeAdmission {
                         .isPresent();
     }
 
-    /** Logs the result of a join. Failures are logged at debug level because any client can cause them at will. */
+    /** Logs failures at debug level because any client can cause them at will. */
     private static void logResult(
             Actor actor, RequestId requestId, @Nullable JoinResponse response, @Nullable Throwable failure) {
         if (response != null) {
             Node node = response.node();
-            LOGGER.log(
-                    Level.INFO,
-                    "Node {0} ({1}) joined from {2}, request {3}",
-                    node.name(),
-                    node.id(),
-                    actor.from(),
-                    requestId);
+            String message = "Node {0} ({1}) joined from {2}, request {3}";
+            LOGGER.log(Level.INFO, message, node.name(), node.id(), actor.from(), requestId);
         } else {
             LOGGER.log(Level.DEBUG, "Join from {0} failed: {1}, request {2}", actor.from(), failure, requestId);
         }
@@ -175,11 +164,8 @@ public final class NodeAdmission {
         }
         if (isOffline.test(predecessor.id())) {
             RequestId request = new RequestId("succeeded:" + predecessor.id());
-            return fabric.submit(
-                            Actor.system("admission"),
-                            request,
-                            new RemoveNode(predecessor.id(), "ephemeral node replaced by a new node"))
-                    .thenApply(outcome -> null);
+            RemoveNode remove = new RemoveNode(predecessor.id(), "ephemeral node replaced by a new node");
+            return fabric.submit(Actor.system("admission"), request, remove).thenApply(outcome -> null);
         }
         if (!clock.instant().isBefore(deadline)) {
             return CompletableFuture.completedFuture(null);
@@ -215,13 +201,9 @@ public final class NodeAdmission {
                                 rejections.recordAudited(command.token());
                             }
                             Revision joinedAt = outcome.orThrow().revision();
-                            // A retry returns the revision of the original join, and a netmap of that revision would be
-                            // stale.
-                            return buildResponse(
-                                    fabric.view(),
-                                    command.node(),
-                                    joinedAt.isBefore(submittedAt) ? submittedAt : joinedAt,
-                                    certificate);
+                            // A retry returns the revision of the original join, whose netmap would be out of date.
+                            Revision minRevision = joinedAt.isBefore(submittedAt) ? submittedAt : joinedAt;
+                            return buildResponse(fabric.view(), command.node(), minRevision, certificate);
                         },
                         fabric.workers());
     }
@@ -242,11 +224,6 @@ public final class NodeAdmission {
         return new RequestId("join:" + hash.hex());
     }
 
-    /**
-     * Builds the response for a node that has joined, with its certificate and netmap.
-     *
-     * @param minRevision the oldest acceptable netmap revision; may precede the view
-     */
     private JoinResponse buildResponse(FabricView view, NodeId id, Revision minRevision, Bytes certificate) {
         Node node = view.node(id)
                 .filter(member -> !member.isQuarantined())

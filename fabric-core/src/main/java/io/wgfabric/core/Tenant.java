@@ -11,6 +11,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TenantHandler;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -48,9 +49,9 @@ public final class Tenant {
      *     visible to all nodes)
      */
     public CompletionStage<TokenIssuer.IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
+        List<String> tags = Objects.requireNonNullElse(spec.tags(), List.of());
         if (!spec.role().equals(Role.PEER.text())
-                || (spec.tags() != null
-                        && spec.tags().stream().anyMatch(existing -> existing.startsWith(TenantHandler.TAG_PREFIX)))) {
+                || tags.stream().anyMatch(t -> t.startsWith(TenantHandler.TAG_PREFIX))) {
             throw new IllegalArgumentException("a join token for a tenant must have the role 'peer' and must"
                     + " not set the tenant tag, which is added automatically");
         }

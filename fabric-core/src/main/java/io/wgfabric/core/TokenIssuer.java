@@ -28,11 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class TokenIssuer {
     private static final long MAX_SECONDS = Duration.ofDays(10_000).toSeconds();
 
-    /**
-     * A newly issued join token.
-     *
-     * @param text the secret token string; it is not stored and cannot be retrieved again
-     */
+    /** A newly issued join token. Its secret {@code text} is not stored and cannot be retrieved again. */
     public record IssuedToken(Token token, String text) {
         @Override
         public String toString() {
@@ -48,9 +44,7 @@ public final class TokenIssuer {
         this.keyring = keyring;
     }
 
-    /**
-     * Issues a join token. The stage fails with {@link io.wgfabric.api.RejectedException} if the request is rejected.
-     */
+    /** Issues a join token. The stage fails with {@link RejectedException} if the request is rejected. */
     public CompletionStage<IssuedToken> issue(Actor actor, RequestId request, CreateTokenRequest spec) {
         TokenId id = DeterministicIdGenerator.token(keyring.cluster(), actor.id(), request);
         CreateToken command;
@@ -89,11 +83,6 @@ public final class TokenIssuer {
                         view.cluster().map(Cluster::pools).orElse(List.of())));
     }
 
-    /**
-     * Converts a token request into the command that creates the token.
-     *
-     * @throws RejectedException if a field is invalid; the message names it
-     */
     private static CreateToken toCommand(TokenId id, CreateTokenRequest spec) {
         List<String> tags = Objects.requireNonNullElse(spec.tags(), List.of());
         if (tags.stream().anyMatch(Objects::isNull)) {

@@ -50,7 +50,6 @@ public record FlowEndpoint(
                 name, role, tags, addresses.stream().map(Address::toPrefix).toList());
     }
 
-    /** Returns the flow endpoint for a subnet or a single address in it. */
     public static FlowEndpoint of(Prefix network) {
         return new FlowEndpoint(null, null, Set.of(), List.of(network));
     }

@@ -6,40 +6,27 @@ import io.wgfabric.api.policy.Selector;
 import io.wgfabric.api.policy.Selector.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Compiles an access policy into per-node packet filters for a fixed set of nodes. The sources of each rule are
- * resolved once and cached. Not thread-safe.
- */
+/** Compiles an access policy into per-node packet filters for a fixed set of nodes. Not thread-safe. */
 public final class PacketFilterCompiler {
     private final List<AccessRule> rules;
     private final Collection<FlowEndpoint> nodes;
     private final List<Prefix> pools;
 
-    /** The source prefixes of each access rule, cached by rule index. An element is null until it is first needed. */
-    private final List<@Nullable List<Prefix>> sourceCache = new ArrayList<>();
+    private final Map<Integer, List<Prefix>> sourcesByRuleIndex = new HashMap<>();
 
-    /**
-     * Creates a compiler for the given rules and nodes.
-     *
-     * @param rules the rules, with groups expanded
-     * @param pools the address pools, which cover all nodes
-     */
+    /** Creates a compiler for ACL rules whose groups are already expanded. The pools must cover all nodes. */
     public PacketFilterCompiler(List<AccessRule> rules, Collection<FlowEndpoint> nodes, List<Prefix> pools) {
         this.rules = List.copyOf(rules);
         this.nodes = nodes;
         this.pools = List.copyOf(pools);
-        rules.forEach(rule -> sourceCache.add(null));
     }
 
-    /**
-     * Returns the allow rules for a node's inbound traffic. The node drops all other traffic from the fabric.
-     *
-     * @param subnetRoutes the node's subnet routes, including a /0 if it is an exit node
-     */
+    /** Returns the allow rules for traffic to a node and its subnet routes, which include a /0 for an exit node. */
     public List<FilterRule> compile(FlowEndpoint node, List<Prefix> subnetRoutes) {
         List<FilterRule> filter = new ArrayList<>();
         for (int i = 0; i < rules.size(); i++) {
@@ -58,11 +45,7 @@ public final class PacketFilterCompiler {
         return filter;
     }
 
-    /**
-     * Returns the allow rules that a gateway applies on behalf of devices, which have no packet filter of their own.
-     *
-     * @param subnetRoutes the subnet routes of those devices
-     */
+    /** Returns the allow rules that a gateway applies for devices (and their subnets), which have no packet filter. */
     public List<FilterRule> compileForDevices(List<FlowEndpoint> devices, List<Prefix> subnetRoutes) {
         List<FilterRule> filter = new ArrayList<>();
         for (int i = 0; i < rules.size(); i++) {
@@ -95,21 +78,20 @@ public final class PacketFilterCompiler {
     }
 
     private List<Prefix> sources(int ruleIndex) {
-        List<Prefix> cached = sourceCache.get(ruleIndex);
-        if (cached == null) {
-            List<Selector> from = rules.get(ruleIndex).from();
-            TreeSet<Prefix> prefixes = new TreeSet<>();
-            if (from.contains(Selector.ANY)) {
-                prefixes.addAll(pools);
-            } else {
-                nodes.stream().filter(node -> node.matches(from)).forEach(node -> prefixes.addAll(node.prefixes()));
-            }
-            from.stream()
-                    .filter(selector -> selector.kind() == Kind.NETWORK)
-                    .forEach(selector -> prefixes.add(selector.prefix()));
-            cached = List.copyOf(prefixes);
-            sourceCache.set(ruleIndex, cached);
+        return sourcesByRuleIndex.computeIfAbsent(
+                ruleIndex, i -> resolveSources(rules.get(i).from()));
+    }
+
+    private List<Prefix> resolveSources(List<Selector> from) {
+        TreeSet<Prefix> prefixes = new TreeSet<>();
+        if (from.contains(Selector.ANY)) {
+            prefixes.addAll(pools);
+        } else {
+            nodes.stream().filter(node -> node.matches(from)).forEach(node -> prefixes.addAll(node.prefixes()));
         }
-        return cached;
+        from.stream()
+                .filter(selector -> selector.kind() == Kind.NETWORK)
+                .forEach(selector -> prefixes.add(selector.prefix()));
+        return List.copyOf(prefixes);
     }
 }

@@ -15,15 +15,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Evaluates an access policy against a fixed set of nodes. Immutable. */
 public final class PolicyEvaluator {
-    /**
-     * The maximum number of groups of equivalent nodes that are compared pairwise to assess a policy change. More would
-     * take seconds.
-     */
+    /** The most groups of equivalent nodes to compare pairwise when a policy changes. More would take seconds. */
     private static final int MAX_NODE_CLASSES = 2_000;
 
     private static final List<PortRange> ALL_PORTS =
@@ -33,11 +31,7 @@ public final class PolicyEvaluator {
     private final List<AccessRule> rules;
     private final Collection<FlowEndpoint> nodes;
 
-    /**
-     * Creates an evaluator for the given nodes.
-     *
-     * @param policy a policy without a {@link AccessPolicy#validationError}
-     */
+    /** Creates an evaluator for a policy that has no {@link AccessPolicy#validationError}. */
     public PolicyEvaluator(AccessPolicy policy, Collection<FlowEndpoint> nodes) {
         this.policy = policy;
         rules = policy.expandedRules();
@@ -53,10 +47,7 @@ public final class PolicyEvaluator {
      */
     public record ConnectivityChange(long pairs, long newlyDenied, long newlyAllowed) {}
 
-    /**
-     * Returns the zero-based index of the first rule that allows the flow on all of the given ports, or empty if there
-     * is none.
-     */
+    /** Returns the zero-based index of the first rule that allows the traffic on all of the given ports. */
     public OptionalInt firstMatchingRule(FlowEndpoint from, FlowEndpoint to, PortRange ports) {
         return IntStream.range(0, rules.size())
                 .filter(i -> rules.get(i).allows(ports)
@@ -71,18 +62,17 @@ public final class PolicyEvaluator {
         int number = 0;
         for (AccessTest test : policy.tests()) {
             number++;
+            String failed = "test " + number + " failed: " + test.from();
             List<FlowEndpoint> from = resolve(test.from());
             List<FlowEndpoint> to = resolve(test.to());
             for (PortRange ports : orEmpty(test.allow())) {
                 if (!isAllowed(from, to, ports, true)) {
-                    failures.add("test " + number + " failed: " + test.from() + " cannot reach " + test.to() + " on "
-                            + ports);
+                    failures.add(failed + " cannot reach " + test.to() + " on " + ports);
                 }
             }
             for (PortRange ports : orEmpty(test.deny())) {
                 if (isAllowed(from, to, ports, false)) {
-                    failures.add(
-                            "test " + number + " failed: " + test.from() + " can reach " + test.to() + " on " + ports);
+                    failures.add(failed + " can reach " + test.to() + " on " + ports);
                 }
             }
         }
@@ -93,7 +83,7 @@ public final class PolicyEvaluator {
         return ports == null ? List.of() : ports;
     }
 
-    /** Returns the flow endpoints that a selector matches, or a placeholder if no matching node exists yet. */
+    /** Returns the nodes or subnets that an ACL selector matches, or a placeholder if no such node exists yet. */
     private List<FlowEndpoint> resolve(Selector selector) {
         List<FlowEndpoint> endpoints = new ArrayList<>();
         for (Selector member : policy.expandGroups(List.of(selector))) {
@@ -115,28 +105,23 @@ public final class PolicyEvaluator {
         };
     }
 
-    /**
-     * Returns whether the policy allows the given ports from the sources to the destinations.
-     *
-     * @param requireAll true to require every port for every pair; false to require any port for any pair
-     */
+    /** Returns whether the policy allows any port for any source and destination, or all if {@code requireAll}. */
     private boolean isAllowed(List<FlowEndpoint> from, List<FlowEndpoint> to, PortRange ports, boolean requireAll) {
         List<AccessRule> relevantRules = rules.stream()
                 .filter(rule -> orAll(rule.ports()).stream().anyMatch(ports::overlaps))
                 .toList();
-        Set<BitSet> sourceMatches = Set.copyOf(from.stream()
-                .map(endpoint -> matchingRules(relevantRules, endpoint, true))
-                .toList());
-        Set<BitSet> targetMatches = Set.copyOf(to.stream()
-                .map(endpoint -> matchingRules(relevantRules, endpoint, false))
-                .toList());
-        return requireAll
-                ? sourceMatches.stream()
-                        .allMatch(sourceRules -> targetMatches.stream()
-                                .allMatch(targetRules ->
-                                        ports.isCoveredBy(allowedPorts(relevantRules, sourceRules, targetRules))))
-                : sourceMatches.stream()
-                        .anyMatch(sourceRules -> targetMatches.stream().anyMatch(sourceRules::intersects));
+        Set<BitSet> sources = distinctMatches(relevantRules, from, true);
+        Set<BitSet> targets = distinctMatches(relevantRules, to, false);
+        if (!requireAll) {
+            return sources.stream().anyMatch(source -> targets.stream().anyMatch(source::intersects));
+        }
+        return sources.stream()
+                .allMatch(source -> targets.stream()
+                        .allMatch(target -> ports.isCoveredBy(allowedPorts(relevantRules, source, target))));
+    }
+
+    private static Set<BitSet> distinctMatches(List<AccessRule> rules, List<FlowEndpoint> ends, boolean asSource) {
+        return ends.stream().map(end -> matchingRules(rules, end, asSource)).collect(Collectors.toSet());
     }
 
     private static List<PortRange> orAll(@Nullable List<PortRange> ports) {
@@ -153,18 +138,13 @@ public final class PolicyEvaluator {
         return matches;
     }
 
-    /**
-     * An equivalence class of nodes that match the same rules, as source and as destination, in both the new and the
-     * old policy.
-     */
+    /** A group of nodes that match the same ACL rules in both the new and the old access policy. */
     private record NodeClass(
             BitSet newSourceRules, BitSet newTargetRules, BitSet oldSourceRules, BitSet oldTargetRules) {}
 
     /**
-     * Returns how connectivity changes if this policy replaces the previous one, or null if too costly to compute. That
-     * is the case if there are too many node classes to compare.
-     *
-     * @param previous the previous policy; null if all traffic was allowed
+     * Returns how connectivity changes if this policy replaces the previous one, or null if too costly to compute. A
+     * null {@code previous} policy allowed all traffic.
      */
     public @Nullable ConnectivityChange impactComparedTo(@Nullable AccessPolicy previous) {
         List<AccessRule> oldRules = previous == null

@@ -69,11 +69,7 @@ public final class Backup {
         this.sealed = sealed;
     }
 
-    /**
-     * Encodes and encrypts a state as a backup file.
-     *
-     * @throws BackupException if the state is too large or has no cluster
-     */
+    /** Encodes and encrypts the cluster state as a backup file. Throws {@link BackupException} if it is too large. */
     public static byte[] seal(FabricState state, SecretCipher sealer, Instant now) {
         Cluster cluster = state.cluster();
         if (cluster == null) {
@@ -102,11 +98,7 @@ public final class Backup {
         return out.putInt(sealed.length).put(sealed).array();
     }
 
-    /**
-     * Parses the plaintext header and checks the length of the encrypted payload.
-     *
-     * @throws BackupException if the file is incomplete or has an unsupported format
-     */
+    /** Parses a backup file without decrypting it. Throws {@link BackupException} if it is malformed. */
     public static Backup parse(byte[] file) {
         if (file.length < MAGIC.length + 1 || !Arrays.equals(MAGIC, 0, MAGIC.length, file, 0, MAGIC.length)) {
             throw new BackupException("not a fabric backup file");
@@ -142,15 +134,13 @@ public final class Backup {
         return section;
     }
 
-    /** Returns the header, which is unauthenticated until {@link #open} succeeds. */
+    /** Returns the backup's plaintext header, which is unauthenticated until {@link #open} succeeds. */
     public Header header() {
         return header;
     }
 
     /**
-     * Decrypts the backup and verifies its authenticity, digest, audit log and feature level.
-     *
-     * @throws BackupException if any check fails
+     * Decrypts and verifies the backup. Throws {@link BackupException} if it is corrupt, too new or for another key.
      */
     public FabricState open(SecretCipher sealer) {
         if (!sealer.fingerprint().equals(header.sealedUnder())) {

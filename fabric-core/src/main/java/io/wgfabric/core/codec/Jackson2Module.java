@@ -1,5 +1,7 @@
 package io.wgfabric.core.codec;
 
+import static io.wgfabric.core.codec.JacksonValueConverter.fromUntyped;
+
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.Version;
@@ -23,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * discovers it as a service. The application must provide the Jackson 2 dependency.
  */
 public final class Jackson2Module extends com.fasterxml.jackson.databind.Module {
-    /** Creates the module. */
     public Jackson2Module() {}
 
     @Override
@@ -51,8 +52,7 @@ public final class Jackson2Module extends com.fasterxml.jackson.databind.Module 
     }
 
     private static Object read(@Nullable Object untyped, Class<?> type, JsonParser in) throws IOException {
-        return JacksonValueConverter.fromUntyped(
-                untyped, type, message -> MismatchedInputException.from(in, type, message));
+        return fromUntyped(untyped, type, message -> MismatchedInputException.from(in, type, message));
     }
 
     private static final class FabricSerializers extends Serializers.Base {

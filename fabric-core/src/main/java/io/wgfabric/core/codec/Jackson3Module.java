@@ -1,5 +1,7 @@
 package io.wgfabric.core.codec;
 
+import static io.wgfabric.core.codec.JacksonValueConverter.fromUntyped;
+
 import com.fasterxml.jackson.annotation.JsonFormat;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
@@ -24,7 +26,6 @@ import tools.jackson.databind.ser.Serializers;
  * Spring Boot discover it as a service.
  */
 public final class Jackson3Module extends JacksonModule {
-    /** Creates the module. */
     public Jackson3Module() {}
 
     @Override
@@ -52,8 +53,7 @@ public final class Jackson3Module extends JacksonModule {
     }
 
     private static Object read(@Nullable Object untyped, Class<?> type, JsonParser in) {
-        return JacksonValueConverter.fromUntyped(
-                untyped, type, message -> MismatchedInputException.from(in, type, message));
+        return fromUntyped(untyped, type, message -> MismatchedInputException.from(in, type, message));
     }
 
     private static final class FabricSerializers extends Serializers.Base {

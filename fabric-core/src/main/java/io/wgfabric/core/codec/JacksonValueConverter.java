@@ -25,11 +25,6 @@ final class JacksonValueConverter {
         return Json.mapper().convertValue(value, Object.class);
     }
 
-    /**
-     * Converts plain maps, lists, strings and numbers to a value of the given type.
-     *
-     * @param exceptionFactory creates the calling mapper's exception for a value that does not match the type
-     */
     static <E extends Exception> Object fromUntyped(
             @Nullable Object untyped, Class<?> type, Function<String, E> exceptionFactory) throws E {
         try {

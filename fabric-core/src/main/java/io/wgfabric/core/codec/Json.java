@@ -28,7 +28,6 @@ public final class Json {
 
     private Json() {}
 
-    /** Returns the shared, immutable mapper. */
     public static JsonMapper mapper() {
         return MAPPER;
     }

@@ -44,10 +44,7 @@ import tools.jackson.databind.DeserializationFeature;
 public final class JsonRecordCodec {
     private static final int MAX_DEPTH = 32;
 
-    /**
-     * The maximum length of a string in parsed JSON. A signed netmap is a single string; network readers limit the body
-     * size themselves.
-     */
+    /** Large because a signed netmap is a single JSON string. Network readers limit the body size themselves. */
     private static final int MAX_STRING_LENGTH = 64 << 20;
 
     static final JsonFactory FACTORY = JsonFactory.builder()
@@ -86,39 +83,23 @@ public final class JsonRecordCodec {
 
     private JsonRecordCodec() {}
 
-    /** Builds the adapter for a type in advance, so that its first use is not delayed. */
+    /** Prepares the JSON reader and writer for a type in advance, so that their first use is fast. */
     public static void warmUp(Class<?> type) {
         var unused = JsonTypeAdapter.of(type);
     }
 
-    /**
-     * Parses JSON bytes as a value of the given type.
-     *
-     * @throws JacksonException if the JSON is not a valid value of the type
-     */
+    /** Parses JSON bytes. Throws {@link JacksonException} if they are not a valid value of the type. */
     public static <T> T read(byte[] json, Class<T> type) {
         JsonTypeAdapter adapter = JsonTypeAdapter.of(type);
-        if (adapter == null) {
-            return Json.mapper().readValue(json, type);
-        }
-        try (JsonParser in = FACTORY.createParser(ObjectReadContext.empty(), json)) {
-            return type.cast(readDocument(in, adapter));
-        }
+        return adapter == null ? Json.mapper().readValue(json, type) : type.cast(readDocument(parser(json), adapter));
     }
 
-    /**
-     * Parses a JSON string as a value of the given type.
-     *
-     * @throws JacksonException if the JSON is not a valid value of the type
-     */
     public static <T> T read(String json, Class<T> type) {
         JsonTypeAdapter adapter = JsonTypeAdapter.of(type);
         if (adapter == null) {
             return Json.mapper().readValue(json, type);
         }
-        try (JsonParser in = FACTORY.createParser(ObjectReadContext.empty(), json)) {
-            return type.cast(readDocument(in, adapter));
-        }
+        return type.cast(readDocument(FACTORY.createParser(ObjectReadContext.empty(), json), adapter));
     }
 
     /** A JSON parser wrapper that tells the type adapters to ignore unknown fields. */
@@ -142,21 +123,25 @@ public final class JsonRecordCodec {
                     .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                     .readValue(json);
         }
-        try (JsonParser in = new LenientParser(FACTORY.createParser(ObjectReadContext.empty(), json))) {
-            return type.cast(readDocument(in, adapter));
-        }
+        return type.cast(readDocument(new LenientParser(parser(json)), adapter));
+    }
+
+    private static JsonParser parser(byte[] json) {
+        return FACTORY.createParser(ObjectReadContext.empty(), json);
     }
 
     private static Object readDocument(JsonParser in, JsonTypeAdapter adapter) {
-        in.nextToken();
-        Object value = adapter.read(in);
-        if (in.nextToken() != null) {
-            throw new StreamReadException(in, "unexpected content after the JSON value");
+        try (in) {
+            in.nextToken();
+            Object value = adapter.read(in);
+            if (in.nextToken() != null) {
+                throw new StreamReadException(in, "unexpected content after the JSON value");
+            }
+            return value;
         }
-        return value;
     }
 
-    /** Serializes a value to the same bytes as {@link Json} would. */
+    /** Serializes a value to JSON, producing the same bytes as {@link Json#mapper}. */
     public static byte[] write(Object value) {
         JsonTypeAdapter adapter = JsonTypeAdapter.of(value.getClass());
         if (adapter == null) {
@@ -169,14 +154,10 @@ public final class JsonRecordCodec {
         return bytes.toByteArray();
     }
 
-    /**
-     * Returns the top-level string, number and boolean fields of a JSON object as strings, by name.
-     *
-     * @throws JacksonException if the input is not JSON
-     */
+    /** Returns the top-level string, number and boolean fields of a JSON object as strings, by name. */
     public static Map<String, String> scalars(byte[] json) {
         Map<String, String> scalars = new HashMap<>();
-        try (JsonParser in = FACTORY.createParser(ObjectReadContext.empty(), json)) {
+        try (JsonParser in = parser(json)) {
             if (in.nextToken() == JsonToken.START_OBJECT) {
                 for (String name = in.nextName(); name != null; name = in.nextName()) {
                     in.nextToken();

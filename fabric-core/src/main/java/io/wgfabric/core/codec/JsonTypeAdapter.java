@@ -22,8 +22,8 @@ import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -34,12 +34,7 @@ abstract class JsonTypeAdapter {
     /** Adapters by type; null marks an unsupported type. */
     private static final Map<Type, @Nullable JsonTypeAdapter> CACHE = new HashMap<>();
 
-    /**
-     * Reads one value from a JSON parser.
-     *
-     * @param in a parser positioned at the value's first token; it is left at the last
-     * @throws JacksonException if the JSON is not a valid value of this type
-     */
+    /** Reads one JSON value, advancing the parser from the value's first token to its last. */
     abstract Object read(JsonParser in);
 
     abstract void write(JsonGenerator out, Object value);
@@ -59,7 +54,7 @@ abstract class JsonTypeAdapter {
             JsonTypeAdapter element = of(generic.getActualTypeArguments()[0]);
             boolean isList = generic.getRawType() == List.class;
             return element != null && (isList || generic.getRawType() == SortedSet.class)
-                    ? new CollectionAdapter(element, isList ? null : TreeSet::new, null)
+                    ? new CollectionAdapter(element, !isList, null)
                     : null;
         }
         if (!(type instanceof Class<?> rawType)) {
@@ -67,7 +62,7 @@ abstract class JsonTypeAdapter {
         }
         if (rawType.isArray()) {
             JsonTypeAdapter element = rawType.getComponentType().isPrimitive() ? null : of(rawType.getComponentType());
-            return element == null ? null : new CollectionAdapter(element, null, rawType.getComponentType());
+            return element == null ? null : new CollectionAdapter(element, false, rawType.getComponentType());
         }
         for (StringFormat<?> format : JsonRecordCodec.STRING_FORMATS) {
             if (format.type() == rawType) {
@@ -188,14 +183,10 @@ abstract class JsonTypeAdapter {
         }
     }
 
-    private interface ValueFactory {
-        Object create();
-    }
-
     /** Creates a value and reports validation failures as JSON parse errors. */
-    private static Object create(JsonParser in, ValueFactory factory) {
+    private static Object create(JsonParser in, Supplier<Object> factory) {
         try {
-            return factory.create();
+            return factory.get();
         } catch (IllegalArgumentException | DateTimeException e) {
             throw new StreamReadException(in, String.valueOf(e.getMessage()), e);
         }
@@ -244,35 +235,21 @@ abstract class JsonTypeAdapter {
         }
     }
 
-    private interface CollectionFactory {
-        Collection<Object> create();
-    }
-
-    /** Serializes a list, sorted set or array as a JSON array. */
     private static final class CollectionAdapter extends JsonTypeAdapter {
         private final JsonTypeAdapter element;
-        private final @Nullable CollectionFactory collectionFactory;
+        private final boolean isSortedSet;
         private final @Nullable Class<?> arrayComponentType;
 
-        /**
-         * Creates an adapter for a collection or array whose elements use the given adapter.
-         *
-         * @param collectionFactory creates the collection; null for a list or array
-         * @param arrayComponentType the element type of an array; otherwise null
-         */
-        CollectionAdapter(
-                JsonTypeAdapter element,
-                @Nullable CollectionFactory collectionFactory,
-                @Nullable Class<?> arrayComponentType) {
+        CollectionAdapter(JsonTypeAdapter element, boolean isSortedSet, @Nullable Class<?> arrayComponentType) {
             this.element = element;
-            this.collectionFactory = collectionFactory;
+            this.isSortedSet = isSortedSet;
             this.arrayComponentType = arrayComponentType;
         }
 
         @Override
         Object read(JsonParser in) {
             require(in, in.currentToken() == JsonToken.START_ARRAY, "an array");
-            Collection<Object> values = collectionFactory == null ? new ArrayList<>() : collectionFactory.create();
+            Collection<Object> values = isSortedSet ? new TreeSet<>() : new ArrayList<>();
             while (in.nextToken() != JsonToken.END_ARRAY) {
                 values.add(element.read(in));
             }
@@ -340,10 +317,8 @@ abstract class JsonTypeAdapter {
             }
             require(in, in.currentToken() == JsonToken.END_OBJECT, "the end of the object");
             for (int i = 0; i < components.length; i++) {
-                require(
-                        in,
-                        values[i] != null || !components[i].getType().isPrimitive(),
-                        "'" + components[i].getName() + "'");
+                boolean optional = !components[i].getType().isPrimitive();
+                require(in, values[i] != null || optional, "'" + components[i].getName() + "'");
             }
             try {
                 return constructor.newInstance(values);

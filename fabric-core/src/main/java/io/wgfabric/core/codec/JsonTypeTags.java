@@ -21,7 +21,6 @@ final class JsonTypeTags {
     @JsonTypeIdResolver(CommandTypeResolver.class)
     interface CommandMixin {}
 
-    /** Resolves command type tags through the {@link CommandRegistry}. */
     static final class CommandTypeResolver extends TypeIdResolverBase {
         private static final long serialVersionUID = 1L;
 

@@ -18,10 +18,7 @@ import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The flat JSON form of a {@link Node} in snapshots and API responses. Fields appear in the order in which they were
- * introduced.
- */
+/** The flat JSON form of a {@link Node} in snapshots and API responses. New fields are appended at the end. */
 public record SerializedNode(
         NodeId id,
         NodeName name,

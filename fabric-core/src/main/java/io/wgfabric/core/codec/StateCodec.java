@@ -13,8 +13,9 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.exc.InvalidTypeIdException;
 
 /**
- * Encodes and decodes replicated data: command envelopes, outcomes and snapshots. Encoding is deterministic: equal
- * values produce equal bytes.
+ * Encodes and decodes Raft commands, their results and snapshots. Equal values produce equal bytes.
+ *
+ * <p>Decoding throws {@link CodecException} for invalid input.
  */
 public final class StateCodec {
     private static final LongAdder DECODE_COUNT = new LongAdder();
@@ -30,11 +31,7 @@ public final class StateCodec {
         return Json.mapper().writeValueAsBytes(envelope);
     }
 
-    /**
-     * Decodes a command and its metadata from a Raft log entry.
-     *
-     * @throws CodecException if this version cannot decode the envelope, in which case the replica must halt
-     */
+    /** Decodes a command and its metadata from a Raft log entry. If this fails, the replica must halt. */
     public static CommandEnvelope decodeEnvelope(byte[] bytes) {
         return decode(bytes, CommandEnvelope.class, envelope -> envelope);
     }
@@ -43,11 +40,6 @@ public final class StateCodec {
         return Json.mapper().writerFor(Outcome.class).writeValueAsBytes(outcome);
     }
 
-    /**
-     * Decodes the outcome of a command.
-     *
-     * @throws CodecException if the bytes are not a valid outcome
-     */
     public static Outcome decodeOutcome(byte[] bytes) {
         return decode(bytes, Outcome.class, outcome -> outcome);
     }
@@ -56,16 +48,10 @@ public final class StateCodec {
         return Json.mapper().writeValueAsBytes(StateSnapshot.of(state));
     }
 
-    /**
-     * Decodes the replicated state from a snapshot.
-     *
-     * @throws CodecException if the bytes are not a valid snapshot
-     */
     public static FabricState decodeState(byte[] bytes) {
         return decode(bytes, StateSnapshot.class, StateSnapshot::toState);
     }
 
-    /** Returns the SHA-256 of the encoded state. */
     public static Bytes digest(FabricState state) {
         return Bytes.sha256(encode(state));
     }
@@ -78,11 +64,6 @@ public final class StateCodec {
                 Json.mapper().writerFor(Command.class).writeValueAsBytes(envelope.command()));
     }
 
-    /**
-     * Parses JSON bytes as the given type and converts the result.
-     *
-     * @param converter converts the parsed value; any exception it throws means that the input is inconsistent
-     */
     private static <V, T> T decode(byte[] bytes, Class<V> type, Function<V, T> converter) {
         DECODE_COUNT.increment();
         try {
@@ -93,10 +74,8 @@ public final class StateCodec {
             return converter.apply(value);
         } catch (RuntimeException e) {
             if (e instanceof InvalidTypeIdException unknown && unknown.getTypeId() != null) {
-                throw new CodecException(
-                        "this manager's software is too old: unknown type '" + unknown.getTypeId()
-                                + "'; install a newer version",
-                        e);
+                String message = "this manager's software is too old: unknown type '" + unknown.getTypeId() + "'";
+                throw new CodecException(message + "; install a newer version", e);
             }
             throw new CodecException("cannot decode " + type.getSimpleName() + ": " + firstLine(e), e);
         }

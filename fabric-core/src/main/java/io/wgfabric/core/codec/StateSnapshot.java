@@ -20,6 +20,7 @@ import io.wgfabric.core.state.model.AddressAllocator;
 import io.wgfabric.core.state.model.AuditChain;
 import io.wgfabric.core.state.model.FabricState;
 import io.wgfabric.core.state.model.IdempotencyTable;
+import io.wgfabric.core.state.model.IdempotencyTable.StoredOutcome;
 import io.wgfabric.core.state.model.NodeTable;
 import io.wgfabric.core.state.model.TombstoneTable;
 import java.time.Instant;
@@ -67,12 +68,8 @@ record StateSnapshot(
 
     record AuditLogSnapshot(long count, Bytes last, List<AuditEntry> entries) {
         static @Nullable AuditLogSnapshot of(AuditChain chain) {
-            return chain.count() == 0
-                    ? null
-                    : new AuditLogSnapshot(
-                            chain.count(),
-                            chain.lastHash(),
-                            List.copyOf(chain.entries().values()));
+            List<AuditEntry> entries = List.copyOf(chain.entries().values());
+            return chain.count() == 0 ? null : new AuditLogSnapshot(chain.count(), chain.lastHash(), entries);
         }
 
         AuditChain toChain() {
@@ -81,11 +78,7 @@ record StateSnapshot(
         }
     }
 
-    /**
-     * An address that cannot be allocated until a given time.
-     *
-     * @param token the token for which the address is reserved; null if the address was released
-     */
+    /** An IP address that cannot be allocated for a while: it was released, or is reserved for the join token. */
     record CooldownAddress(
             Address address, Instant until, @Nullable TokenId token) {}
 
@@ -102,16 +95,16 @@ record StateSnapshot(
 
     static StateSnapshot of(FabricState state) {
         IdempotencyTable table = state.requests();
+        FabricState.Keyring keyring = state.keyring();
+        TombstoneTable tombstones = state.removed().nodes();
         return new StateSnapshot(
                 VERSION,
                 state.revision(),
                 state.time(),
                 state.cluster(),
-                state.keyring().secrets(),
-                state.keyring().publicKeys(),
-                state.keyring().sealing().equals(SealingKeyState.INITIAL)
-                        ? null
-                        : state.keyring().sealing(),
+                keyring.secrets(),
+                keyring.publicKeys(),
+                keyring.sealing().equals(SealingKeyState.INITIAL) ? null : keyring.sealing(),
                 List.copyOf(state.operators().values()),
                 List.copyOf(state.nodes().values()),
                 List.copyOf(state.tokens().values()),
@@ -133,10 +126,8 @@ record StateSnapshot(
                 state.removed().managers().entrySet().stream()
                         .map(removed -> new RemovedManager(removed.getKey(), removed.getValue()))
                         .toList(),
-                state.removed().nodes().order().isEmpty()
-                        ? null
-                        : state.removed().nodes().oldestFirst(),
-                state.keyring().signing().isEmpty() ? null : state.keyring().signing(),
+                tombstones.order().isEmpty() ? null : tombstones.oldestFirst(),
+                keyring.signing().isEmpty() ? null : keyring.signing(),
                 table.uptime(),
                 AuditLogSnapshot.of(state.routineAudit()));
     }
@@ -196,9 +187,8 @@ record StateSnapshot(
         TreePMap<IdempotencyTable.RequestKey, IdempotencyTable.StoredOutcome> entries = TreePMap.empty();
         TreePMap<Long, IdempotencyTable.RequestKey> order = TreePMap.empty();
         for (CompletedRequest completed : requests) {
-            entries = entries.plus(
-                    completed.asked(),
-                    new IdempotencyTable.StoredOutcome(completed.fingerprint(), completed.outcome(), completed.time()));
+            var stored = new StoredOutcome(completed.fingerprint(), completed.outcome(), completed.time());
+            entries = entries.plus(completed.asked(), stored);
             order = order.plus(completed.outcome().revision().number(), completed.asked());
         }
         return new IdempotencyTable(entries, order, running);

@@ -5,7 +5,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 
-/** Computes the CA pin in a join token: the SHA-256 of the CA's public key (SubjectPublicKeyInfo). */
+/** Computes the CA fingerprint (pin) in a join token: the SHA-256 of the CA's SubjectPublicKeyInfo. */
 public final class CaPin {
     private CaPin() {}
 
@@ -13,7 +13,7 @@ public final class CaPin {
         return Bytes.sha256(ca.getPublicKey().getEncoded());
     }
 
-    /** Finds the CA certificate with this pin in a chain, skipping the leaf. */
+    /** Finds the CA certificate with the given public key fingerprint in a chain, skipping the leaf. */
     public static Optional<X509Certificate> find(Bytes pin, List<X509Certificate> chain) {
         return chain.stream()
                 .skip(1)

@@ -56,19 +56,15 @@ public final class CertificateAuthority {
     private final Duration nodeCertLifetime;
     private volatile @Nullable ValidityPeriod lastValidity;
 
-    /**
-     * The validity period shared by certificates issued in the same second. It is cached because encoding the times is
-     * slower than a native signature.
-     */
+    /** The validity period of all certificates issued in one second, cached because encoding times is slow. */
     private record ValidityPeriod(long second, Duration lifetime, Time notBefore, Time notAfter) {
         static ValidityPeriod of(@Nullable ValidityPeriod last, Instant now, Duration lifetime) {
-            return last != null && last.second == now.getEpochSecond() && last.lifetime.equals(lifetime)
-                    ? last
-                    : new ValidityPeriod(
-                            now.getEpochSecond(),
-                            lifetime,
-                            new Time(Date.from(now.minus(CLOCK_SKEW))),
-                            new Time(Date.from(now.plus(lifetime))));
+            if (last != null && last.second == now.getEpochSecond() && last.lifetime.equals(lifetime)) {
+                return last;
+            }
+            Time notBefore = new Time(Date.from(now.minus(CLOCK_SKEW)));
+            return new ValidityPeriod(
+                    now.getEpochSecond(), lifetime, notBefore, new Time(Date.from(now.plus(lifetime))));
         }
     }
 
@@ -76,11 +72,6 @@ public final class CertificateAuthority {
         this(certificate, key, NODE_CERT_LIFETIME);
     }
 
-    /**
-     * Creates a CA from its certificate and private key.
-     *
-     * @param nodeCertLifetime the lifetime of node certificates, in whole seconds
-     */
     public CertificateAuthority(X509Certificate certificate, PrivateKey key, Duration nodeCertLifetime) {
         this.certificate = certificate;
         this.key = key;
@@ -105,11 +96,7 @@ public final class CertificateAuthority {
         return buildCaCertificate(name, next, certificate.getNotAfter(), key, certificate.getPublicKey(), now);
     }
 
-    /**
-     * Builds and signs a CA certificate.
-     *
-     * @param issuer the signer's public key; null for a self-signed certificate
-     */
+    /** Builds and signs a CA certificate, which is self-signed if {@code issuer} is null. */
     private static X509Certificate buildCaCertificate(
             X500Name name,
             PublicKey subject,
@@ -130,9 +117,7 @@ public final class CertificateAuthority {
         return sign(builder, signer);
     }
 
-    /**
-     * Adds the key identifiers that strict verifiers use to find the issuer (RFC 5280 sections 4.2.1.1 and 4.2.1.2).
-     */
+    /** Adds the key identifiers with which strict verifiers find the issuer (RFC 5280 sections 4.2.1.1, 4.2.1.2). */
     private static void addKeyIdentifiers(
             X509v3CertificateBuilder builder, PublicKey subject, @Nullable PublicKey issuer) throws CertIOException {
         try {
@@ -153,19 +138,12 @@ public final class CertificateAuthority {
         return certificate;
     }
 
-    /**
-     * Issues a node certificate for TLS client and server authentication.
-     *
-     * @param subject the node's public key, for example from {@link #verifyCsr}
-     */
+    /** Issues a node certificate for TLS client and server authentication. */
     public X509Certificate issueNode(PublicKey subject, NodeIdentity identity, Instant now) {
         return Certificates.decode(issueEncoded(subject, identity, now));
     }
 
-    /**
-     * Issues a node certificate in DER. This skips parsing, which is slower than signing, for callers that only forward
-     * the certificate.
-     */
+    /** Issues a node certificate in DER form. This skips parsing, which is slower than signing. */
     public Bytes issueEncoded(PublicKey subject, NodeIdentity identity, Instant now) {
         X509v3CertificateBuilder builder =
                 leafBuilder(identity.node().text(), identity.cluster(), subject, now, nodeCertLifetime);
@@ -183,19 +161,12 @@ public final class CertificateAuthority {
         return signEncoded(builder, key);
     }
 
-    /**
-     * Issues a certificate that is valid only for signing netmaps.
-     *
-     * @param generation the generation of the signing key; nodes reject retired generations
-     */
+    /** Issues a certificate that is valid only for signing netmaps, with the given version of the signing key. */
     public X509Certificate issueNetmapSigner(ClusterId cluster, int generation, PublicKey subject, Instant now) {
         X509v3CertificateBuilder builder = leafBuilder(CONFIG_SIGNER, cluster, subject, now, CA_LIFETIME);
         try {
-            builder.addExtension(
-                    Extension.subjectAlternativeName,
-                    false,
-                    new GeneralNames(new GeneralName(
-                            GeneralName.uniformResourceIdentifier, netmapSignerUri(cluster, generation))));
+            var uri = new GeneralName(GeneralName.uniformResourceIdentifier, netmapSignerUri(cluster, generation));
+            builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(uri));
         } catch (CertIOException e) {
             throw new CryptoException("cannot create the netmap signer certificate", e);
         }
@@ -252,20 +223,15 @@ public final class CertificateAuthority {
         return builder;
     }
 
-    /**
-     * Verifies a CSR and returns its public key.
-     *
-     * @throws CryptoException if the CSR is malformed, is not for a P-256 key or does not prove possession of the key
-     */
+    /** Returns a CSR's public key. Throws {@link CryptoException} unless it is a P-256 key that signed the CSR. */
     public static PublicKey verifyCsr(Bytes csr) {
         if (csr.length() > Certificates.MAX_BYTES) {
             throw new CryptoException("CSR must be at most " + Certificates.MAX_BYTES + " bytes");
         }
         try {
             PKCS10CertificationRequest parsed = new PKCS10CertificationRequest(csr.toArray());
-            PublicKey subject = KeyFactory.getInstance("EC")
-                    .generatePublic(new X509EncodedKeySpec(
-                            parsed.getSubjectPublicKeyInfo().getEncoded()));
+            var spec = new X509EncodedKeySpec(parsed.getSubjectPublicKeyInfo().getEncoded());
+            PublicKey subject = KeyFactory.getInstance("EC").generatePublic(spec);
             boolean p256 = subject instanceof ECPublicKey ec
                     && ec.getParams().getCurve().getField().getFieldSize() == 256;
             if (!p256 || !isSignedBy(parsed, subject)) {

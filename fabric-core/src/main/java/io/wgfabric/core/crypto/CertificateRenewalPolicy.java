@@ -6,29 +6,18 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 
-/**
- * Decides when a node certificate is renewed. The schedule depends only on the certificate, so it survives restarts.
- */
+/** Decides when a node certificate is renewed. This depends only on the certificate, so it survives restarts. */
 public final class CertificateRenewalPolicy {
-    /** How long an expired certificate can still be used to request a new one, and for nothing else. */
+    /** How long after its expiry a node certificate is still accepted, solely for requesting a new one. */
     public static final Duration GRACE_PERIOD = Duration.ofDays(30);
 
-    /** The divisor of a certificate's lifetime that gives the time allowed to replace it after a CA rotation. */
+    /** After a CA rotation, a certificate is replaced within its lifetime divided by this number. */
     private static final long REISSUE_WINDOW_DIVISOR = 2_880;
 
     private static final Duration MAX_REISSUE_WINDOW = Duration.ofSeconds(30);
 
     private CertificateRenewalPolicy() {}
 
-    /**
-     * Returns whether a certificate should be renewed now. One that is not yet valid is also due: the issuer's clock
-     * was ahead, and peers would reject it.
-     */
-    public static boolean isDue(X509Certificate certificate, Instant now) {
-        return isNotYetValid(certificate, now) || !now.isBefore(dueAt(certificate));
-    }
-
-    /** Returns whether a certificate's validity period starts in the future. */
     public static boolean isNotYetValid(X509Certificate certificate, Instant now) {
         return now.isBefore(certificate.getNotBefore().toInstant());
     }
@@ -48,10 +37,7 @@ public final class CertificateRenewalPolicy {
                 .plusMillis(lifetimeMillis * 2 / 3 - jitterMillis(certificate, lifetimeMillis / 10));
     }
 
-    /**
-     * Returns when to replace a certificate after learning of a new CA: within 30 seconds, or sooner if its lifetime is
-     * under a day.
-     */
+    /** Returns when to replace a certificate after a CA rotation: within 30 seconds, or less if it is short-lived. */
     public static Instant reissueAt(X509Certificate certificate, Instant now) {
         return now.plusMillis(jitterMillis(
                 certificate,
@@ -59,11 +45,8 @@ public final class CertificateRenewalPolicy {
     }
 
     private static long lifetimeMillis(X509Certificate certificate) {
-        return Math.max(
-                0,
-                Duration.between(
-                                issuedAt(certificate), certificate.getNotAfter().toInstant())
-                        .toMillis());
+        Instant expiry = certificate.getNotAfter().toInstant();
+        return Math.max(0, Duration.between(issuedAt(certificate), expiry).toMillis());
     }
 
     private static Instant issuedAt(X509Certificate certificate) {
@@ -71,19 +54,12 @@ public final class CertificateRenewalPolicy {
     }
 
     private static long jitterMillis(X509Certificate certificate, long maxMillis) {
-        int fraction =
-                ByteBuffer.wrap(Bytes.sha256(Certificates.encode(certificate).toArray())
-                                        .toArray())
-                                .getInt()
-                        & 0xffff;
+        Bytes hash = Bytes.sha256(Certificates.encode(certificate).toArray());
+        int fraction = ByteBuffer.wrap(hash.toArray()).getInt() & 0xffff;
         return maxMillis * fraction / 0x1_0000;
     }
 
-    /**
-     * Returns the deadline for renewing a certificate.
-     *
-     * @param admittedAt when the node was last admitted; admission after expiry restarts the grace period
-     */
+    /** Returns the deadline for renewing a certificate. Admitting the node after expiry restarts the grace period. */
     public static Instant renewableUntil(X509Certificate certificate, Instant admittedAt) {
         Instant expiry = certificate.getNotAfter().toInstant();
         return (expiry.isAfter(admittedAt) ? expiry : admittedAt).plus(GRACE_PERIOD);

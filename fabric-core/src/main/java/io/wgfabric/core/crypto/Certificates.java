@@ -23,11 +23,7 @@ public final class Certificates {
 
     private Certificates() {}
 
-    /**
-     * Decodes a DER-encoded X.509 certificate.
-     *
-     * @throws CryptoException if the bytes are not a DER-encoded X.509 certificate
-     */
+    /** Decodes a DER-encoded X.509 certificate. Throws {@link CryptoException} if it is malformed. */
     public static X509Certificate decode(Bytes der) {
         if (der.length() > MAX_BYTES) {
             throw new CryptoException("certificate must be at most " + MAX_BYTES + " bytes");
@@ -64,10 +60,7 @@ public final class Certificates {
         }
     }
 
-    /**
-     * Creates a DER-encoded CSR (PKCS #10, RFC 2986) that proves possession of the key. The CA ignores its subject and
-     * assigns the node's identity.
-     */
+    /** Creates a DER-encoded CSR (RFC 2986) that proves possession of the key. The CA ignores its subject. */
     public static Bytes createCsr(KeyPair keyPair) {
         try {
             return Bytes.of(new JcaPKCS10CertificationRequestBuilder(new X500Name("CN=node"), keyPair.getPublic())

@@ -26,7 +26,6 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
     private final InstantSource clock;
     private final Consumer<X509Certificate> newCaListener;
 
-    /** Creates a trust manager for a cluster with a single, fixed CA. */
     public ClusterTrustManager(
             X509Certificate ca, ClusterId cluster, Predicate<NodeIdentity> identityFilter, InstantSource clock) {
         this(constant(TrustBundle.of(ca)), cluster, identityFilter, clock);
@@ -36,12 +35,7 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
         return () -> trustBundle;
     }
 
-    /**
-     * Creates a trust manager whose trusted CAs and nodes can change over time.
-     *
-     * @param trustBundle supplies the current trust bundle; called for each handshake
-     * @param identityFilter selects the nodes to trust; called for each handshake
-     */
+    /** Creates a trust manager that consults the trusted CAs and the node filter again for each TLS handshake. */
     public ClusterTrustManager(
             Supplier<TrustBundle> trustBundle,
             ClusterId cluster,
@@ -64,47 +58,24 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
     }
 
     /**
-     * Returns a copy that reports new CAs, for nodes that have no other way to learn of a CA rotation.
-     *
-     * @param listener called with a cross-certified CA that is not yet in the trust bundle, whenever a node presents a
-     *     certificate from it
+     * Returns a copy that notifies the listener whenever a certificate comes from a new, cross-certified CA. Some nodes
+     * have no other way to learn of a CA rotation.
      */
     public ClusterTrustManager withNewCaListener(Consumer<X509Certificate> listener) {
         return new ClusterTrustManager(trustBundle, cluster, identityFilter, clock, listener);
     }
 
-    /** Returns the current trust bundle. */
     public TrustBundle trustBundle() {
         return trustBundle.get();
     }
 
-    /**
-     * Verifies a certificate and returns its node identity.
-     *
-     * @throws CertificateException if the certificate is from another cluster, is outside its validity period or is
-     *     rejected by the filter
-     */
+    /** Verifies a certificate's issuer, validity period and node identity, and returns that identity. */
     public NodeIdentity verify(X509Certificate certificate) throws CertificateException {
         NodeIdentity identity = verifyIgnoringValidity(new X509Certificate[] {certificate});
         requireValid(certificate);
         return identity;
     }
 
-    private NodeIdentity identify(X509Certificate certificate) throws CertificateException {
-        NodeIdentity identity = NodeIdentity.of(certificate)
-                .filter(candidate -> candidate.cluster().equals(cluster))
-                .orElseThrow(() -> new CertificateException("certificate does not identify a node of this cluster"));
-        if (!identityFilter.test(identity)) {
-            throw new CertificateException("node " + identity.node() + " is not allowed to connect");
-        }
-        return identity;
-    }
-
-    /**
-     * Checks that a certificate is within its validity period.
-     *
-     * @throws CertificateException if the certificate has expired or is not yet valid
-     */
     public void requireValid(X509Certificate certificate) throws CertificateException {
         Instant now = clock.instant();
         Instant notAfter = certificate.getNotAfter().toInstant();
@@ -118,12 +89,7 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
         }
     }
 
-    /**
-     * Verifies a chain like {@link #checkClientTrusted}, except for the leaf's validity period, and returns its node
-     * identity.
-     *
-     * @throws CertificateException if the chain is from another cluster or is rejected by the filter
-     */
+    /** Verifies a certificate chain and returns its node identity, even if the leaf is outside its validity period. */
     public NodeIdentity verifyIgnoringValidity(X509Certificate[] chain) throws CertificateException {
         var unused = trustBundle.get().issuer(chain, clock.instant());
         return verifyLeaf(chain[0]);
@@ -135,7 +101,13 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
         if (critical == null || certificate.getBasicConstraints() >= 0) {
             throw new CertificateException("a CA certificate cannot be used as a node certificate");
         }
-        return identify(certificate);
+        NodeIdentity identity = NodeIdentity.of(certificate)
+                .filter(candidate -> candidate.cluster().equals(cluster))
+                .orElseThrow(() -> new CertificateException("certificate does not identify a node of this cluster"));
+        if (!identityFilter.test(identity)) {
+            throw new CertificateException("node " + identity.node() + " is not allowed to connect");
+        }
+        return identity;
     }
 
     private void check(X509Certificate[] chain) throws CertificateException {

@@ -1,8 +1,6 @@
 package io.wgfabric.core.crypto;
 
-/**
- * Thrown when a key, certificate, signature or ciphertext is invalid or unusable. The message never contains a secret.
- */
+/** Thrown when a key, certificate, signature or ciphertext is unusable. The message never contains a secret. */
 public final class CryptoException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

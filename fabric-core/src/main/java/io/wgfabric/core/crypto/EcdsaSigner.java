@@ -20,11 +20,6 @@ final class EcdsaSigner implements ContentSigner {
     private final ByteArrayOutputStream content = new ByteArrayOutputStream();
     private final Signature signature;
 
-    /**
-     * Creates a signer for the given private key.
-     *
-     * @param signature an unused {@link SignatureProviders#ECDSA} instance
-     */
     EcdsaSigner(Signature signature, PrivateKey key) throws InvalidKeyException {
         this.signature = signature;
         signature.initSign(key);

@@ -8,6 +8,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Prefix;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
@@ -46,7 +47,6 @@ public record JoinToken(
     /** The maximum token length, in characters. */
     public static final int MAX_LENGTH = 4096;
 
-    /** The maximum number of managers in a token. */
     public static final int MAX_MANAGERS = 9;
 
     public JoinToken {
@@ -54,7 +54,6 @@ public record JoinToken(
         pools = List.copyOf(pools);
     }
 
-    /** Creates a token without address pools. */
     public JoinToken(
             ClusterId cluster,
             TokenId id,
@@ -97,17 +96,10 @@ public record JoinToken(
         if (parts.length != 3) {
             return false;
         }
+        Base64.Encoder encoder = Base64.getUrlEncoder().withoutPadding();
+        Base64.Decoder decoder = Base64.getUrlDecoder();
         try {
-            for (String part : parts) {
-                byte[] bytes = Base64.getUrlDecoder().decode(part);
-                if (!Base64.getUrlEncoder()
-                        .withoutPadding()
-                        .encodeToString(bytes)
-                        .equals(part)) {
-                    return false;
-                }
-            }
-            return true;
+            return Arrays.stream(parts).allMatch(part -> part.equals(encoder.encodeToString(decoder.decode(part))));
         } catch (IllegalArgumentException e) {
             return false;
         }

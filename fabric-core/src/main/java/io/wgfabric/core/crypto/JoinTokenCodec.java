@@ -31,20 +31,14 @@ public final class JoinTokenCodec {
     /** A verified token, keyed by hash so that the secret is not retained. */
     private record CachedToken(Bytes hash, Verification.Valid valid) {}
 
-    /**
-     * The most recently verified token, cached because many nodes join with the same one and verification is expensive.
-     */
+    /** The last verified join token, cached because many nodes join with the same one and verifying is slow. */
     private volatile @Nullable CachedToken lastValid;
 
     public JoinTokenCodec(ClusterId cluster, PrivateKey signingKey, PublicKey verifyingKey) {
         this(cluster, signingKey, List.of(verifyingKey));
     }
 
-    /**
-     * Creates a codec for the join tokens of one cluster.
-     *
-     * @param verifyingKeys the trusted public keys, the most frequently used first
-     */
+    /** Creates a codec for one cluster's join tokens. List the most frequently used verifying key first. */
     public JoinTokenCodec(ClusterId cluster, PrivateKey signingKey, List<PublicKey> verifyingKeys) {
         this.cluster = cluster;
         this.signingKey = signingKey;

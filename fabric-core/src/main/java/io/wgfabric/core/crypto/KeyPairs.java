@@ -33,11 +33,7 @@ public final class KeyPairs {
         }
     }
 
-    /**
-     * Decodes a private key of the given algorithm.
-     *
-     * @param pkcs8 the DER-encoded PKCS #8 private key (RFC 5958)
-     */
+    /** Decodes a DER-encoded PKCS #8 private key (RFC 5958). */
     public static PrivateKey decodePrivate(String algorithm, byte[] pkcs8) {
         try {
             return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
@@ -46,11 +42,7 @@ public final class KeyPairs {
         }
     }
 
-    /**
-     * Decodes a public key of the given algorithm.
-     *
-     * @param spki the DER-encoded SubjectPublicKeyInfo (RFC 5280 section 4.1)
-     */
+    /** Decodes a DER-encoded SubjectPublicKeyInfo (RFC 5280 section 4.1). */
     public static PublicKey decodePublic(String algorithm, byte[] spki) {
         try {
             return KeyFactory.getInstance(algorithm).generatePublic(new X509EncodedKeySpec(spki));

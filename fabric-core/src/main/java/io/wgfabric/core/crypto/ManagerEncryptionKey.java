@@ -2,6 +2,7 @@ package io.wgfabric.core.crypto;
 
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.node.ManagerEndpoints;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.bouncycastle.crypto.AsymmetricCipherKeyPair;
@@ -34,12 +35,7 @@ public final class ManagerEncryptionKey {
         return new ManagerEncryptionKey(suite().generatePrivateKey());
     }
 
-    /**
-     * Restores a key pair from its private key.
-     *
-     * @param secret the output of {@link #secretBytes}
-     * @throws CryptoException if it is not a P-256 private key
-     */
+    /** Restores a key pair from {@link #secretBytes}. Throws {@link CryptoException} if it is not a P-256 key. */
     public static ManagerEncryptionKey of(byte[] secret) {
         if (secret.length != SECRET_BYTES) {
             throw new CryptoException("manager private key must be " + SECRET_BYTES + " bytes");
@@ -62,12 +58,8 @@ public final class ManagerEncryptionKey {
     }
 
     /**
-     * Encrypts a secret for one manager.
-     *
-     * @param recipient the manager's public key
-     * @param purpose a context string that identifies the secret, recipient and generation; unwrapping requires the
-     *     same value
-     * @throws CryptoException if the public key is not a P-256 point
+     * Encrypts a secret for the manager with the given P-256 public key. Decryption requires the same purpose, which
+     * should identify the secret, its version and the recipient.
      */
     public static Bytes wrap(Bytes recipient, String purpose, byte[] secret) {
         try {
@@ -76,21 +68,14 @@ public final class ManagerEncryptionKey {
                     suite.setupBaseS(suite.deserializePublicKey(recipient.toArray()), info(purpose));
             byte[] ciphertext = context.seal(new byte[0], secret);
             byte[] point = context.getEncapsulation();
-            byte[] out = new byte[1 + point.length + ciphertext.length];
-            out[0] = VERSION;
-            System.arraycopy(point, 0, out, 1, point.length);
-            System.arraycopy(ciphertext, 0, out, 1 + point.length, ciphertext.length);
-            return Bytes.of(out);
+            ByteBuffer out = ByteBuffer.allocate(1 + point.length + ciphertext.length);
+            return Bytes.of(out.put(VERSION).put(point).put(ciphertext).array());
         } catch (InvalidCipherTextException | RuntimeException e) {
             throw new CryptoException("cannot wrap the key: the recipient's public key is not a P-256 point", e);
         }
     }
 
-    /**
-     * Decrypts a secret that was wrapped for this manager. The caller must wipe it.
-     *
-     * @throws CryptoException if it was wrapped for another key or purpose, or was modified
-     */
+    /** Decrypts a secret sent to this manager, or throws {@link CryptoException}. The caller must wipe it. */
     public byte[] unwrap(String purpose, Bytes wrapped) {
         byte[] in = wrapped.toArray();
         if (in.length <= 1 + ManagerEndpoints.KEY_BYTES || in[0] != VERSION) {

@@ -13,7 +13,6 @@ import java.util.Optional;
  * secret's hash; a plain hash suffices because the secret is too long to brute-force.
  */
 public final class OperatorCredential {
-    /** The prefix of every credential. */
     public static final String PREFIX = "wgfop.";
 
     private static final int SECRET_BYTES = 32;
@@ -34,7 +33,6 @@ public final class OperatorCredential {
         return new OperatorCredential(OperatorId.of(random.nextLong()), secret);
     }
 
-    /** Parses a credential, or returns empty if the text is malformed. */
     public static Optional<OperatorCredential> parse(String text) {
         String[] parts = text.startsWith(PREFIX) && text.length() <= MAX_LENGTH
                 ? text.substring(PREFIX.length()).split("\\.", -1)

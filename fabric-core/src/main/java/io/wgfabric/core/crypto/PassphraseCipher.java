@@ -16,9 +16,7 @@ import org.bouncycastle.crypto.params.Argon2Parameters;
  * passphrase. Thread-safe.
  */
 public final class PassphraseCipher {
-    /** The minimum passphrase length, in bytes. */
     public static final int MIN_PASSPHRASE_BYTES = 8;
-    /** The maximum passphrase length, in bytes. */
     public static final int MAX_PASSPHRASE_BYTES = 1024;
 
     private static final int SALT_BYTES = 16;
@@ -27,19 +25,13 @@ public final class PassphraseCipher {
     private static final int TAG_BITS = 128;
     private static final int KEY_BYTES = 32;
 
-    /**
-     * The Argon2 memory cost for new keys, in KiB. With 3 passes and 4 lanes, 64 MiB is the second recommended option
-     * in RFC 9106 section 4.
-     */
+    /** The Argon2 memory cost. 64 MiB, 3 passes and 4 lanes is the second recommendation of RFC 9106 section 4. */
     private static final int MEMORY_KIB = 64 << 10;
 
     private static final int ITERATIONS = 3;
     private static final int PARALLELISM = 4;
 
-    /**
-     * The maximum Argon2 memory cost accepted from a stored file, in KiB. This and the following bounds keep a corrupt
-     * file from exhausting the host.
-     */
+    /** Limits the Argon2 cost read from a key file, so that a corrupt file cannot exhaust the host. */
     private static final int MAX_MEMORY_KIB = 1 << 20;
 
     private static final int MAX_ITERATIONS = 16;
@@ -49,11 +41,6 @@ public final class PassphraseCipher {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     public record EncryptedSecret(
             byte[] salt, int memoryKib, int iterations, int parallelism, byte[] nonce, byte[] ciphertext) {
-        /**
-         * Checks that all fields are present and within their limits.
-         *
-         * @throws CryptoException if a field is missing or out of range
-         */
         void validate() {
             if (salt == null || nonce == null || ciphertext == null) {
                 throw new CryptoException("key file is corrupt: a field is missing");
@@ -100,11 +87,7 @@ public final class PassphraseCipher {
         Arrays.fill(derived, (byte) 0);
     }
 
-    /**
-     * Creates a cipher with a new random salt.
-     *
-     * @throws CryptoException if the passphrase is too short or too long
-     */
+    /** Creates a cipher with a new random salt. Throws {@link CryptoException} if the passphrase length is invalid. */
     public static PassphraseCipher create(byte[] passphrase) {
         if (passphrase.length < MIN_PASSPHRASE_BYTES || passphrase.length > MAX_PASSPHRASE_BYTES) {
             throw new CryptoException(
@@ -115,11 +98,7 @@ public final class PassphraseCipher {
         return new PassphraseCipher(passphrase, salt, MEMORY_KIB, ITERATIONS, PARALLELISM);
     }
 
-    /**
-     * Recreates the cipher that encrypted a secret.
-     *
-     * @throws CryptoException if the stored parameters are invalid
-     */
+    /** Recreates the cipher that encrypted a secret. Throws {@link CryptoException} for invalid parameters. */
     public static PassphraseCipher of(EncryptedSecret encrypted, byte[] passphrase) {
         encrypted.validate();
         return new PassphraseCipher(
@@ -137,11 +116,7 @@ public final class PassphraseCipher {
         }
     }
 
-    /**
-     * Decrypts a secret. The caller must wipe it.
-     *
-     * @throws CryptoException if the passphrase is wrong or the file was modified
-     */
+    /** Decrypts a secret, or throws {@link CryptoException} if the passphrase is wrong. The caller must wipe it. */
     public byte[] decrypt(EncryptedSecret encrypted) {
         encrypted.validate();
         try {

@@ -62,13 +62,13 @@ public final class PinnedTrustManager extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        throw new CertificateException("CA pinning cannot verify client certificates");
+        checkClientTrusted(chain, authType);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        throw new CertificateException("CA pinning cannot verify client certificates");
+        checkClientTrusted(chain, authType);
     }
 
     @Override

@@ -30,11 +30,7 @@ public final class PresharedKeyDerivation {
 
     private PresharedKeyDerivation() {}
 
-    /**
-     * Derives the PSK that two nodes share; the order of the nodes does not matter. The caller must wipe it.
-     *
-     * @param secret the cluster's PSK secret
-     */
+    /** Derives the PSK of two nodes, given in any order, from the cluster's PSK secret. The caller must wipe it. */
     public static byte[] derive(byte[] secret, ClusterId cluster, PeerKey a, PeerKey b) {
         boolean inOrder = a.node().compareTo(b.node()) < 0;
         PeerKey first = inOrder ? a : b;

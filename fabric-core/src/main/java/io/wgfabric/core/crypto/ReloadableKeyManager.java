@@ -23,22 +23,13 @@ public final class ReloadableKeyManager extends X509ExtendedKeyManager {
     private final PrivateKey key;
     private volatile List<X509Certificate> chain;
 
-    /**
-     * Creates a key manager with a private key and its initial certificate.
-     *
-     * @param trustBundle provides the issuer chain, which is sent so that a client with only a CA pin can verify the
-     *     certificate
-     */
+    /** Creates a key manager that also sends the issuer chain, for clients that know only the CA's fingerprint. */
     public ReloadableKeyManager(PrivateKey key, X509Certificate certificate, TrustBundle trustBundle) {
         this.key = key;
         chain = buildChain(certificate, trustBundle);
     }
 
-    /**
-     * Replaces the certificate that is presented in subsequent TLS handshakes.
-     *
-     * @param certificate a new certificate for the same private key
-     */
+    /** Presents a new certificate for the same private key in subsequent TLS handshakes. */
     public void replace(X509Certificate certificate, TrustBundle trustBundle) {
         chain = buildChain(certificate, trustBundle);
     }

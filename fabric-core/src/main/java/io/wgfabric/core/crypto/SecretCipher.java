@@ -1,6 +1,7 @@
 package io.wgfabric.core.crypto;
 
 import io.wgfabric.api.common.Bytes;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
@@ -29,11 +30,7 @@ public final class SecretCipher {
     private final SecretKeySpec key;
     private final SecureRandom random = new SecureRandom();
 
-    /**
-     * Creates a cipher that encrypts secrets with the given key.
-     *
-     * @param key the 32-byte sealing key, which is copied
-     */
+    /** Creates a cipher with a copy of the given 32-byte AES key. */
     public SecretCipher(byte[] key) {
         if (key.length != KEY_BYTES) {
             throw new CryptoException("sealing key must be " + KEY_BYTES + " bytes");
@@ -47,10 +44,7 @@ public final class SecretCipher {
         return key;
     }
 
-    /**
-     * Returns a cipher that uses a subkey derived for the given purpose (HKDF, RFC 5869). The subkey reveals nothing
-     * about this key.
-     */
+    /** Returns a cipher whose key is derived from this one for the given purpose (HKDF, RFC 5869). */
     public SecretCipher derive(String purpose) {
         return new SecretCipher(hkdf(purpose, KEY_BYTES));
     }
@@ -73,18 +67,11 @@ public final class SecretCipher {
         byte[] nonce = new byte[NONCE_BYTES];
         random.nextBytes(nonce);
         byte[] ciphertext = crypt(Cipher.ENCRYPT_MODE, nonce, name, secret);
-        byte[] out = new byte[1 + NONCE_BYTES + ciphertext.length];
-        out[0] = VERSION;
-        System.arraycopy(nonce, 0, out, 1, NONCE_BYTES);
-        System.arraycopy(ciphertext, 0, out, 1 + NONCE_BYTES, ciphertext.length);
-        return Bytes.of(out);
+        ByteBuffer out = ByteBuffer.allocate(1 + NONCE_BYTES + ciphertext.length);
+        return Bytes.of(out.put(VERSION).put(nonce).put(ciphertext).array());
     }
 
-    /**
-     * Decrypts a secret that was encrypted with this key.
-     *
-     * @throws CryptoException if it was sealed with another key or name, or was modified
-     */
+    /** Decrypts a secret. Throws {@link CryptoException} if the key or name is wrong or the data was modified. */
     public byte[] unseal(String name, Bytes sealed) {
         byte[] in = sealed.toArray();
         if (in.length < 1 + NONCE_BYTES + TAG_BITS / 8 || in[0] != VERSION) {

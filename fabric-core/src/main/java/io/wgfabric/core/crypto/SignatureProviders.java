@@ -38,13 +38,11 @@ public final class SignatureProviders {
     /** The JCA name of Ed25519 signatures (RFC 8032), called EdDSA in RFC 8037. */
     public static final String ED25519 = "Ed25519";
 
-    /** The JCA name of ECDSA with SHA-256 on any curve. */
     static final String ECDSA = "SHA256withECDSA";
 
     /**
-     * The message size, in bytes, from which Ed25519 operations no longer use a native JCA provider. It leaves room for
-     * a header. Ed25519 needs the entire message at once, and native providers may limit it to 1 MiB, a netmap of about
-     * 2,700 members.
+     * The largest Ed25519 message to pass to a native JCA provider, leaving room for a header. Such providers may limit
+     * messages to 1 MiB, a netmap of about 2,700 members.
      */
     private static final int NATIVE_LIMIT_BYTES = 900 << 10;
 
@@ -85,7 +83,6 @@ public final class SignatureProviders {
         }
     }
 
-    /** Returns a new {@link #ECDSA} signature instance, which is not thread-safe. */
     static Signature ecdsa() throws NoSuchAlgorithmException {
         return Signature.getInstance(ECDSA, provider(ECDSA));
     }
@@ -142,10 +139,7 @@ public final class SignatureProviders {
             }
         }
 
-        /**
-         * Decodes a public key. Ed25519 keys bypass BouncyCastle's key factory, which would load dozens of classes for
-         * the one signature that an agent verifies at startup.
-         */
+        /** Decodes Ed25519 keys without BouncyCastle's key factory, whose class loading slows agent startup. */
         private static CipherParameters decodePublicKey(byte[] encoded) throws IOException {
             int prefix = ED25519_PREFIX.length;
             boolean ed25519 = encoded.length == prefix + Ed25519PublicKeyParameters.KEY_SIZE

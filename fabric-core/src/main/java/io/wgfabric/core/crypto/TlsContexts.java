@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates TLS 1.3 contexts (RFC 8446). */
 public final class TlsContexts {
-    /** The system property that lists the TLS key exchange groups. */
     private static final String NAMED_GROUPS_PROPERTY = "jdk.tls.namedGroups";
 
     private TlsContexts() {}
@@ -28,22 +27,16 @@ public final class TlsContexts {
         }
     }
 
-    /**
-     * Creates a context that presents a fixed node certificate.
-     *
-     * @param ca the CA certificate, sent so that a client with only a CA pin can verify the chain
-     */
+    /** Creates a TLS context that presents a fixed node certificate, followed by its CA certificate. */
     public static SSLContext context(
             PrivateKey key, X509Certificate certificate, X509Certificate ca, X509ExtendedTrustManager trustManager) {
         return context(new ReloadableKeyManager(key, certificate, TrustBundle.of(ca)), trustManager);
     }
 
-    /** Creates a context that presents the key manager's current certificate in each handshake. */
     public static SSLContext context(X509ExtendedKeyManager keyManager, X509ExtendedTrustManager trustManager) {
         return context(new KeyManager[] {keyManager}, trustManager);
     }
 
-    /** Creates a client context without a client certificate. */
     public static SSLContext context(X509ExtendedTrustManager trustManager) {
         return context((KeyManager @Nullable []) null, trustManager);
     }

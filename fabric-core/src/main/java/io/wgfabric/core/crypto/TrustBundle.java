@@ -45,10 +45,8 @@ public final class TrustBundle {
     }
 
     /**
-     * Creates a trust bundle from CA certificates.
-     *
-     * @param entries the CAs, the active one first
-     * @throws CryptoException unless there is one CA, or two of consecutive generations
+     * Creates a trust bundle from one CA or two consecutive ones, the active one first. Throws {@link CryptoException}
+     * for any other list.
      */
     public static TrustBundle of(List<CaCertificate> entries) {
         if (entries.isEmpty() || entries.size() > 2) {
@@ -79,10 +77,9 @@ public final class TrustBundle {
     }
 
     /**
-     * Returns a new bundle with only those proposed CAs that are already trusted or cross-signed by a trusted CA.
-     * Others are dropped, so that a netmap signing key cannot introduce a CA.
+     * Returns a bundle of the proposed CAs that are already trusted or cross-signed by a trusted CA. Others are
+     * dropped, so that a netmap signing key cannot introduce a CA.
      *
-     * @param proposed the proposed CAs, the active one first
      * @throws CryptoException if none of them is trusted
      */
     public TrustBundle update(List<CaCertificate> proposed, Instant now) {
@@ -107,12 +104,10 @@ public final class TrustBundle {
                 || (cross != null && isValidCrossCertificate(cross, now));
     }
 
-    /** Returns the serializable entries, from which {@link #of(List)} recreates this bundle. */
     public List<CaCertificate> entries() {
         return entries;
     }
 
-    /** Returns the certificate of the CA that currently issues certificates. */
     public X509Certificate activeCa() {
         return anchors.get(0).certificate();
     }
@@ -187,14 +182,10 @@ public final class TrustBundle {
         throw new CertificateException("certificate was not issued by this cluster's CA");
     }
 
-    /**
-     * Returns whether a certificate is a currently valid, self-issued CA certificate with path length 0, signed by a
-     * trusted CA.
-     */
+    /** Returns whether a certificate is a valid, self-issued CA certificate that a trusted CA has signed. */
     private boolean isValidCrossCertificate(X509Certificate certificate, Instant now) {
         boolean[] usage = certificate.getKeyUsage();
-        return !now.isBefore(certificate.getNotBefore().toInstant())
-                && !now.isAfter(certificate.getNotAfter().toInstant())
+        return CertificateRenewalPolicy.isValid(certificate, now)
                 && certificate.getBasicConstraints() == 0
                 && usage != null
                 && usage[KEY_CERT_SIGN]

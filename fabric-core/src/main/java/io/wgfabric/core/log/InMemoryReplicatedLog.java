@@ -2,6 +2,7 @@ package io.wgfabric.core.log;
 
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import java.time.Duration;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -28,11 +29,10 @@ public final class InMemoryReplicatedLog implements ReplicatedLog {
     @Override
     public synchronized CompletionStage<byte[]> append(byte[] command, Duration timeout) {
         if (closed || replica == null) {
-            return CompletableFuture.failedFuture(new ReplicatedLogException(Outcome.NOT_APPLIED, "log is closed"));
+            return notApplied("log is closed");
         }
         if (command.length > MAX_COMMAND_BYTES) {
-            return CompletableFuture.failedFuture(new ReplicatedLogException(
-                    Outcome.NOT_APPLIED, "command must be at most " + MAX_COMMAND_BYTES + " bytes"));
+            return notApplied("command must be at most " + MAX_COMMAND_BYTES + " bytes");
         }
         try {
             index++;
@@ -51,17 +51,9 @@ public final class InMemoryReplicatedLog implements ReplicatedLog {
 
     @Override
     public synchronized RaftMemberStatus status() {
-        SortedSet<String> self = new TreeSet<>();
-        self.add(SELF);
-        return new RaftMemberStatus(
-                SELF,
-                closed ? RaftMemberStatus.Role.HALTED : RaftMemberStatus.Role.LEADER,
-                SELF,
-                1,
-                index,
-                index,
-                self,
-                self);
+        SortedSet<String> self = new TreeSet<>(Set.of(SELF));
+        RaftMemberStatus.Role role = closed ? RaftMemberStatus.Role.HALTED : RaftMemberStatus.Role.LEADER;
+        return new RaftMemberStatus(SELF, role, SELF, 1, index, index, self, self);
     }
 
     @Override
@@ -80,8 +72,11 @@ public final class InMemoryReplicatedLog implements ReplicatedLog {
     }
 
     private static CompletionStage<Void> rejectMembershipChange() {
-        return CompletableFuture.failedFuture(
-                new ReplicatedLogException(Outcome.NOT_APPLIED, "cannot change the membership of an in-process log"));
+        return notApplied("cannot change the membership of an in-process log");
+    }
+
+    private static <T> CompletionStage<T> notApplied(String message) {
+        return CompletableFuture.failedFuture(new ReplicatedLogException(Outcome.NOT_APPLIED, message));
     }
 
     @Override

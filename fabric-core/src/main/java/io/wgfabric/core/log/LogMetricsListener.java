@@ -2,7 +2,6 @@ package io.wgfabric.core.log;
 
 /** Receives latency measurements from the replicated log, in nanoseconds. It runs on log threads and must not block. */
 public interface LogMetricsListener {
-    /** A listener that discards all measurements. */
     LogMetricsListener NONE = new LogMetricsListener() {
         @Override
         public void entriesWritten(int entries, long nanos) {}

@@ -2,9 +2,7 @@ package io.wgfabric.core.log;
 
 import java.util.function.Supplier;
 
-/**
- * A deterministic state machine driven by a {@link ReplicatedLog}. It is called by one thread at a time, in log order.
- */
+/** A deterministic state machine driven by a {@link ReplicatedLog}, one thread at a time and in log order. */
 public interface Replica {
 
     /**
@@ -36,9 +34,6 @@ public interface Replica {
     /** Replaces the entire state with a snapshot. */
     void restore(byte[] snapshot);
 
-    /**
-     * Called when the log stops permanently because of a disk error, a corrupt entry or an exception from
-     * {@link #apply}.
-     */
+    /** Called when the log stops for good after a disk error, a corrupt entry or an exception in {@link #apply}. */
     void onHalt(Throwable cause);
 }

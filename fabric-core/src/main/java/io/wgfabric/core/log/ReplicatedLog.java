@@ -39,12 +39,10 @@ public interface ReplicatedLog extends AutoCloseable {
      */
     CompletionStage<Void> barrier(Duration timeout);
 
-    /** Returns this member's view of the Raft status, which may be stale. */
+    /** Returns the Raft status as this member knows it, which may be out of date. */
     RaftMemberStatus status();
 
-    /**
-     * Registers a listener for changes of leader, role, term or membership. It runs on a log thread and must not block.
-     */
+    /** Adds a listener for changes of leader, role, term or membership. It runs on a log thread; never block it. */
     void onStatusChange(Runnable listener);
 
     /**
@@ -53,10 +51,7 @@ public interface ReplicatedLog extends AutoCloseable {
      */
     CompletionStage<Void> addVoter(String memberId, Duration timeout);
 
-    /**
-     * Removes a voter; does nothing if the member is not a voter. A leader that removes itself transfers leadership
-     * first.
-     */
+    /** Removes a Raft voter, if present. A leader that removes itself transfers leadership first. */
     CompletionStage<Void> removeVoter(String memberId, Duration timeout);
 
     /**
@@ -69,10 +64,7 @@ public interface ReplicatedLog extends AutoCloseable {
     /** Sets the listener that receives the sender's member ID and the payload of each datagram. It must not block. */
     void onBroadcast(BiConsumer<String, byte[]> listener);
 
-    /**
-     * Returns the number of messages dropped since startup because their sender was not authorized; 0 if no other party
-     * can send any.
-     */
+    /** Returns the number of messages dropped since startup because their sender was not authorized. */
     default long rejectedMessageCount() {
         return 0;
     }

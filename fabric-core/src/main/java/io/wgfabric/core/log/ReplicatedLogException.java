@@ -30,10 +30,7 @@ public final class ReplicatedLogException extends UnavailableException {
         this(outcome, message, null);
     }
 
-    /**
-     * Creates the exception for a command that was rejected, and not applied, because there is no quorum. It is thrown
-     * immediately if no leader has been known for longer than an election takes.
-     */
+    /** Creates the exception for a command that was not applied because there is no Raft quorum. */
     public static ReplicatedLogException noQuorum(String message) {
         return new ReplicatedLogException(Outcome.NOT_APPLIED, message, null, true);
     }

@@ -29,12 +29,9 @@ public final class CertificateIssuer {
     }
 
     /**
-     * Issues a new certificate for a node's existing key.
+     * Issues a new certificate to a node that is not quarantined and has proved possession of its key over TLS.
      *
-     * @param node a member that is not quarantined
-     * @param currentKey the key in the node's verified certificate; TLS has proved possession of it
-     * @param csr the DER-encoded PKCS #10 CSR
-     * @throws RejectedException if the CSR is malformed or for a different key
+     * @throws RejectedException if the CSR is malformed or not for {@code currentKey}
      */
     public CertificateResponse renew(Node node, PublicKey currentKey, Bytes csr) {
         PublicKey subject;
@@ -55,7 +52,6 @@ public final class CertificateIssuer {
         return new RejectedException(new Rejection(Reason.INVALID, message));
     }
 
-    /** Issues a node certificate directly, for callers that hold the keyring. */
     public static X509Certificate issue(ClusterKeyring keyring, Node node, PublicKey subject, InstantSource clock) {
         return keyring.ca()
                 .issueNode(subject, new NodeIdentity(keyring.cluster(), node.role(), node.id()), clock.instant());

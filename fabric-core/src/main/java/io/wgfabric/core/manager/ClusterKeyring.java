@@ -1,6 +1,5 @@
 package io.wgfabric.core.manager;
 
-import io.wgfabric.api.Cluster;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
@@ -50,7 +49,6 @@ public final class ClusterKeyring {
     private static final String NETMAP_KEY = SigningKeyHandler.keyName(SigningKeyType.CONFIG, 1);
     private static final Logger LOGGER = System.getLogger(ClusterKeyring.class.getName());
 
-    /** The decrypted signing keys at one point in time. */
     private record UnsealedKeys(
             SigningKeyGenerations tokenKeys,
             SigningKeyGenerations netmapKeys,
@@ -59,7 +57,7 @@ public final class ClusterKeyring {
             NetmapSigner signer,
             CertificateAuthority ca) {}
 
-    /** The trust bundle at one point in time; building it needs no secrets. */
+    /** The trusted CA certificates at one point in time. */
     private record TrustState(SigningKeyGenerations caKeys, TrustBundle trustBundle) {}
 
     private final ClusterId cluster;
@@ -70,18 +68,17 @@ public final class ClusterKeyring {
     private volatile TrustState trust;
 
     private ClusterKeyring(
-            ClusterId cluster,
-            Duration nodeCertLifetime,
-            Supplier<FabricView> views,
-            Function<FabricView, SecretCipher> sealers,
-            TrustState trust,
-            UnsealedKeys unsealed) {
-        this.cluster = cluster;
-        this.nodeCertLifetime = nodeCertLifetime;
+            Supplier<FabricView> views, Function<FabricView, SecretCipher> sealers, Duration nodeCertLifetime) {
         this.views = views;
         this.sealers = sealers;
-        this.trust = trust;
-        this.unsealed = unsealed;
+        this.nodeCertLifetime = nodeCertLifetime;
+        FabricView view = views.get();
+        SecretCipher sealer = sealers.apply(view);
+        cluster = view.cluster()
+                .orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"))
+                .id();
+        trust = loadTrust(view);
+        unsealed = unsealKeys(cluster, trust, nodeCertLifetime, view, sealer);
     }
 
     /** Creates the bootstrap command for a new cluster, with newly generated keys. */
@@ -108,43 +105,19 @@ public final class ClusterKeyring {
         Arrays.fill(encoded, (byte) 0);
     }
 
-    /**
-     * Decrypts the cluster's private keys from the given state, using the default node certificate lifetime.
-     *
-     * @throws CryptoException if the sealing key is wrong or the cluster is not bootstrapped
-     */
+    /** Decrypts the cluster's private keys. Throws {@link CryptoException} if the key is wrong or there are none. */
     public static ClusterKeyring open(FabricView view, SecretCipher sealer) {
         return open(view, sealer, CertificateAuthority.NODE_CERT_LIFETIME);
     }
 
-    /**
-     * Decrypts the cluster's private keys from the given state.
-     *
-     * @param nodeCertLifetime the lifetime of node certificates
-     */
     public static ClusterKeyring open(FabricView view, SecretCipher sealer, Duration nodeCertLifetime) {
         return tracking(() -> view, ignored -> sealer, nodeCertLifetime);
     }
 
-    /**
-     * Creates a keyring that decrypts the cluster's current private keys and follows later key rotations.
-     *
-     * @param views supplies the latest view
-     * @param sealers returns the sealer for a view
-     */
+    /** Creates a keyring that decrypts the cluster's current private keys and follows later key rotations. */
     public static ClusterKeyring tracking(
             Supplier<FabricView> views, Function<FabricView, SecretCipher> sealers, Duration nodeCertLifetime) {
-        FabricView view = views.get();
-        SecretCipher sealer = sealers.apply(view);
-        Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"));
-        TrustState trust = loadTrust(view);
-        return new ClusterKeyring(
-                cluster.id(),
-                nodeCertLifetime,
-                views,
-                sealers,
-                trust,
-                unsealKeys(cluster.id(), trust, nodeCertLifetime, view, sealer));
+        return new ClusterKeyring(views, sealers, nodeCertLifetime);
     }
 
     private static TrustState loadTrust(FabricView view) {
@@ -229,7 +202,6 @@ public final class ClusterKeyring {
         return cluster;
     }
 
-    /** Returns the CA that currently issues certificates. */
     public CertificateAuthority ca() {
         return currentKeys().ca();
     }
@@ -245,7 +217,7 @@ public final class ClusterKeyring {
         return current.trustBundle();
     }
 
-    /** Returns the SHA-256 of the active CA's public key, which join tokens carry as the CA pin. */
+    /** Returns the SHA-256 of the active CA's public key, with which a joining node verifies the cluster. */
     public Bytes pin() {
         return CaPin.of(ca().certificate());
     }

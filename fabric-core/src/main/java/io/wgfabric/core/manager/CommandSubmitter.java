@@ -24,7 +24,7 @@ final class CommandSubmitter {
         this.clock = clock;
     }
 
-    /** Returns the time against which a command would be evaluated now. It is never before the time of the view. */
+    /** Returns the time at which a command would be evaluated now, which is never before the cluster state's time. */
     Instant commandTime(FabricView view) {
         Instant now = clock.instant();
         return now.isBefore(view.time()) ? view.time() : now;
@@ -36,11 +36,8 @@ final class CommandSubmitter {
                     if (failure != null) {
                         LOGGER.log(Level.DEBUG, "Command {0} was not committed: {1}", request, failure.getMessage());
                     } else if (outcome instanceof Outcome.Rejected rejected) {
-                        LOGGER.log(
-                                Level.DEBUG,
-                                "{0}: {1}",
-                                request,
-                                rejected.rejection().message());
+                        String reason = rejected.rejection().message();
+                        LOGGER.log(Level.DEBUG, "Command {0} was rejected: {1}", request, reason);
                     }
                 });
     }

@@ -7,6 +7,7 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker.DeviceSession;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.Heartbeat;
@@ -25,10 +26,7 @@ import org.jspecify.annotations.Nullable;
  * since a move breaks the router's NAT connections. An instance evaluates a single view.
  */
 public final class FailoverPlanner {
-    /**
-     * How long a monitored router or gateway may send no heartbeat before it is considered failed. This exceeds the
-     * time it needs to switch away from a dead manager.
-     */
+    /** The heartbeat gap after which a router or gateway counts as failed. It allows for a manager failover. */
     static final Duration SILENT_AFTER = Duration.ofSeconds(6);
 
     /**
@@ -54,10 +52,7 @@ public final class FailoverPlanner {
         this.presence = presence;
     }
 
-    /**
-     * Returns whether a node is a gateway or subnet router, and so may have to monitor devices or subnets. It may get a
-     * {@linkplain #monitoringFor monitoring assignment} without any action of its own.
-     */
+    /** Returns whether a node is a gateway or subnet router, and so may be asked to monitor devices or subnets. */
     public static boolean mayNeedMonitoring(Node node) {
         return node.isGateway()
                 || !node.routing().offered().isEmpty()
@@ -65,9 +60,8 @@ public final class FailoverPlanner {
     }
 
     /**
-     * Returns the subnets and devices that a node must monitor, or null if there are none.
-     *
-     * @param hasLeader whether there is a leader; without one, routes could not follow a reconnected device
+     * Returns the subnets and devices that a node must monitor, or null if there are none. Devices are omitted without
+     * a Raft leader, because routes could not follow a reconnected device.
      */
     public HeartbeatResponse.@Nullable MonitoringAssignment monitoringFor(Node node, boolean hasLeader) {
         List<Prefix> shared = node.routing().approved().stream()
@@ -80,10 +74,7 @@ public final class FailoverPlanner {
                 shared, hasLeader && node.isGateway() ? devicesToReconnect(node) : List.of());
     }
 
-    /**
-     * Returns the devices whose gateway has failed. A single gateway reconnects all of them, because two would compete
-     * for the sessions.
-     */
+    /** Returns the devices whose gateway has failed. Only one gateway reconnects them, because two would compete. */
     private List<HeartbeatResponse.DeviceEndpoint> devicesToReconnect(Node gateway) {
         List<NodeId> live = liveGateways();
         if (live.indexOf(gateway.id()) != 0) {
@@ -97,7 +88,6 @@ public final class FailoverPlanner {
                 .toList();
     }
 
-    /** Returns the failover commands to submit. */
     List<Command> plan() {
         List<Command> commands = new ArrayList<>();
         view.routers().stream()
@@ -108,10 +98,9 @@ public final class FailoverPlanner {
                         .ifPresent(router -> commands.add(new InternalCommand.UseRouter(router.id(), subnet))));
         for (NodeId gateway : liveGateways()) {
             List<NodeId> moved = view.nodes().stream()
-                    .filter(node -> !gateway.equals(node.routing().gateway())
-                            && liveSession(node)
-                                    .filter(session -> session.gateway().equals(gateway))
-                                    .isPresent())
+                    .filter(node -> !gateway.equals(node.routing().gateway()))
+                    .filter(node ->
+                            liveSession(node).map(DeviceSession::gateway).equals(Optional.of(gateway)))
                     .map(Node::id)
                     .toList();
             if (!moved.isEmpty()) {
@@ -147,20 +136,15 @@ public final class FailoverPlanner {
         return commands;
     }
 
-    /**
-     * Returns whether a hub is forwarding traffic and has been sending heartbeats for a minimum time. That time is long
-     * enough for the heartbeats of other live hubs to have arrived too.
-     */
+    /** Returns whether a hub forwards traffic and has been online long enough for all live hubs to have reported. */
     private boolean isStableHub(Node hub) {
         return hub.isActive()
                 && hub.isHub()
                 && !hub.routing().isBypassed()
                 && !isSilent(hub)
                 && presence.last(hub.id())
-                        .filter(last -> !last.heartbeat().backend().equals(Heartbeat.NO_TUNNEL)
-                                && !last.since()
-                                        .plus(NodePresenceTracker.OFFLINE_AFTER)
-                                        .isAfter(last.at()))
+                        .filter(last -> !last.heartbeat().backend().equals(Heartbeat.NO_TUNNEL))
+                        .filter(last -> hasRunFor(last, NodePresenceTracker.OFFLINE_AFTER))
                         .isPresent();
     }
 
@@ -183,14 +167,16 @@ public final class FailoverPlanner {
      * together, the managers' connection failed, not the routers.
      */
     private boolean isStable(Node router) {
+        Duration recent = NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL.multipliedBy(2);
         return router.isDevice()
                 || presence.last(router.id())
-                        .filter(last -> presence.silence(router.id())
-                                                .compareTo(
-                                                        NodePresenceTracker.FAILOVER_HEARTBEAT_INTERVAL.multipliedBy(2))
-                                        < 0
-                                && !last.since().plus(SILENT_AFTER).isAfter(last.at()))
+                        .filter(last -> presence.silence(router.id()).compareTo(recent) < 0)
+                        .filter(last -> hasRunFor(last, SILENT_AFTER))
                         .isPresent();
+    }
+
+    private static boolean hasRunFor(NodePresenceTracker.LastHeartbeat last, Duration duration) {
+        return !last.since().plus(duration).isAfter(last.at());
     }
 
     private List<Node> routersOf(Prefix subnet) {
@@ -206,23 +192,12 @@ public final class FailoverPlanner {
         if (router.isDevice() ? liveSession(router).isEmpty() : isSilent(router)) {
             return RouterHealth.SILENT;
         }
-        // A router that has not reported a working link ranks no higher than one whose link is down.
-        return router.isDevice()
-                        || forwardingReport(router)
-                                .filter(report -> !report.unreachable().contains(subnet))
-                                .isPresent()
-                        || isActiveWithoutReport(router, subnet)
-                ? RouterHealth.HEALTHY
-                : RouterHealth.LINK_DOWN;
-    }
-
-    /**
-     * Returns whether a router is active for a subnet but has not reported its link state, as happens after an agent
-     * restart.
-     */
-    private boolean isActiveWithoutReport(Node router, Prefix subnet) {
-        return forwardingReport(router).isEmpty()
-                && router.routing().activeRoutes().contains(subnet);
+        // Without a link report, as after an agent restart, only the active router is assumed to work.
+        boolean linkUp = router.isDevice()
+                || forwardingReport(router)
+                        .map(report -> !report.unreachable().contains(subnet))
+                        .orElseGet(() -> router.routing().activeRoutes().contains(subnet));
+        return linkUp ? RouterHealth.HEALTHY : RouterHealth.LINK_DOWN;
     }
 
     private Optional<Heartbeat.ForwardingReport> forwardingReport(Node node) {
@@ -230,10 +205,8 @@ public final class FailoverPlanner {
     }
 
     private boolean isSilent(Node node) {
-        return presence.silence(node.id())
-                        .compareTo(
-                                forwardingReport(node).isPresent() ? SILENT_AFTER : NodePresenceTracker.OFFLINE_AFTER)
-                >= 0;
+        Duration limit = forwardingReport(node).isPresent() ? SILENT_AFTER : NodePresenceTracker.OFFLINE_AFTER;
+        return presence.silence(node.id()).compareTo(limit) >= 0;
     }
 
     private List<NodeId> liveGateways() {
@@ -243,7 +216,7 @@ public final class FailoverPlanner {
                 .toList();
     }
 
-    private Optional<NodePresenceTracker.DeviceSession> liveSession(Node node) {
+    private Optional<DeviceSession> liveSession(Node node) {
         return node.isDevice() && node.isActive()
                 ? presence.deviceSession(node.id()).filter(session -> session.isLive(presence.now()))
                 : Optional.empty();

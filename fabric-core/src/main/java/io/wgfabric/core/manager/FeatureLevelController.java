@@ -10,7 +10,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Raises the feature level to the highest that all managers support. The state machine checks their support again. */
+/** Enables new commands (raises the cluster's feature level) once all managers support them. */
 final class FeatureLevelController {
     private final CommandSubmitter submitter;
     private CompletionStage<?> pending = CompletableFuture.completedFuture(null);

@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * node must switch interfaces and handshake with each node in the batch. Confined to the leader controller's thread.
  */
 final class KeyRotationScheduler {
-    /** The maximum number of rotations that start together. */
     static final int MAX_BATCH_SIZE = 8;
 
     /** The number of nodes in the mesh for each key rotation that may start in the same batch. */
@@ -36,18 +35,10 @@ final class KeyRotationScheduler {
 
     private final Map<NodeId, Attempt> attempts = new HashMap<>();
 
-    /**
-     * An attempt to rotate a node's keys.
-     *
-     * @param generation the PSK generation that was active at the time
-     */
+    /** An attempt to rotate a node's keys, with the version of the pre-shared keys that was active at the time. */
     private record Attempt(Instant startedAt, int generation) {}
 
-    /**
-     * Returns the nodes that should start a key rotation.
-     *
-     * @param now the current time, on the same clock as the state's timestamps
-     */
+    /** Returns the nodes that should start a key rotation. {@code now} is on the cluster state's clock. */
     List<Node> due(FabricView view, NodePresenceTracker presence, Instant now) {
         Duration maxAge = view.cluster()
                 .map(Cluster::meshSettings)
@@ -79,7 +70,6 @@ final class KeyRotationScheduler {
                 .toList();
     }
 
-    /** Returns the number of rotations that start together in a mesh of the given size. */
     static int batchSize(int nodes) {
         return Math.min(MAX_BATCH_SIZE, 1 + nodes / NODES_PER_ROTATION);
     }
@@ -113,7 +103,6 @@ final class KeyRotationScheduler {
         attempts.put(node, new Attempt(now, activePskGeneration(view)));
     }
 
-    /** Clears all recorded attempts after a loss of leadership. */
     void reset() {
         attempts.clear();
     }

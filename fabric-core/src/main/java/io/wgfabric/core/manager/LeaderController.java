@@ -19,10 +19,7 @@ public final class LeaderController {
     /** The interval between runs of the leader's control loop while work is in progress. */
     public static final Duration TICK_INTERVAL = Duration.ofMillis(200);
 
-    /**
-     * The delay for in-flight packets to drain before the key of a WireGuard interface is replaced. It starts once all
-     * nodes have converged.
-     */
+    /** The wait for in-flight packets before a WireGuard key is replaced, counted from when all nodes are ready. */
     public static final Duration DRAIN_DELAY = Duration.ofMillis(500);
 
     /** The maximum duration of a rotation phase, so that one stuck node cannot block the others. */
@@ -44,12 +41,7 @@ public final class LeaderController {
     private final FailoverController failover;
     private final NodeExpiryController expiry;
 
-    /**
-     * Creates the control loop for one manager.
-     *
-     * @param presence tracks node liveness; its clock measures elapsed time
-     * @param clock the clock against which commands are evaluated
-     */
+    /** Creates the control loop. The presence tracker's clock measures elapsed time; {@code clock} dates commands. */
     public LeaderController(Fabric fabric, ReplicatedLog log, NodePresenceTracker presence, InstantSource clock) {
         this.fabric = fabric;
         this.log = log;
@@ -70,7 +62,7 @@ public final class LeaderController {
                         || !node.routing().approved().isEmpty());
     }
 
-    /** Runs one reconcile pass. Never blocks on the network. */
+    /** Runs each controller once if this manager is the Raft leader. Never blocks on the network. */
     public void tick() {
         RaftMemberStatus status = log.status();
         if (!status.isLeader()) {

@@ -20,11 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NetmapPublisher {
 
-    /**
-     * A signed netmap and the state version at which it was last checked.
-     *
-     * @param checkedAt the latest state version at which the netmap was confirmed to be current
-     */
+    /** A signed netmap and the latest cluster state version at which it was confirmed to be current. */
     private record CachedNetmap(PublishedNetmap published, StateVersion checkedAt) {}
 
     private final Supplier<NetmapSigner> signers;
@@ -32,11 +28,6 @@ public final class NetmapPublisher {
     private final Map<NodeId, NetmapCache> spokes = new ConcurrentHashMap<>();
     private volatile @Nullable SpokeNetmapFactory spokeNetmaps;
 
-    /**
-     * Creates a publisher that signs each netmap with the current signing key.
-     *
-     * @param signers supplies the current signer
-     */
     public NetmapPublisher(Supplier<NetmapSigner> signers) {
         this.signers = signers;
     }
@@ -66,10 +57,7 @@ public final class NetmapPublisher {
         return view.cluster().map(cluster -> cacheFor(view, node).at(view, nodeVersion));
     }
 
-    /**
-     * Returns a node's netmap as of the given state version or any later one. Nodes that join concurrently can thus
-     * share one scan of the membership.
-     */
+    /** Returns a node's netmap as of the given version or later, so that concurrent joins can share one netmap. */
     public Optional<PublishedNetmap> atLeast(StateVersion minVersion, FabricView view, NodeId node) {
         return view.cluster().map(cluster -> cacheFor(view, node).atLeast(minVersion, view, StateVersion.NONE));
     }
@@ -85,12 +73,12 @@ public final class NetmapPublisher {
     }
 
     private NetmapCache cacheFor(FabricView view, NodeId node) {
-        return SpokeNetmapFactory.isSpoke(view, node)
-                ? spokes.computeIfAbsent(
-                        node,
-                        id -> new NetmapCache(
-                                snapshot -> Optional.of(spokeNetmaps(snapshot).of(id))))
-                : shared;
+        if (!SpokeNetmapFactory.isSpoke(view, node)) {
+            return shared;
+        }
+        return spokes.computeIfAbsent(
+                node,
+                id -> new NetmapCache(state -> Optional.of(spokeNetmaps(state).of(id))));
     }
 
     /** Evicts the cached netmaps of nodes that are no longer spokes. */
@@ -98,7 +86,6 @@ public final class NetmapPublisher {
         spokes.keySet().removeIf(node -> !SpokeNetmapFactory.isSpoke(view, node));
     }
 
-    /** Returns the cached factory that builds the spokes' netmaps from the given cluster state. */
     private SpokeNetmapFactory spokeNetmaps(FabricView view) {
         SpokeNetmapFactory cached = spokeNetmaps;
         if (cached == null || !cached.stateVersion().equals(view.stateVersion())) {

@@ -35,13 +35,12 @@ final class NodeExpiryController {
         this.presence = presence;
     }
 
-    /** Discards all grace periods after a loss of leadership. */
     void reset() {
         lastQuarantined.clear();
         leaderSince = null;
     }
 
-    /** Starts a pass. Call it before taking the view, so that the view includes the effects of completed commands. */
+    /** Starts a control loop iteration. Call it before reading the state, which then reflects completed commands. */
     void beginPass() {
         if (leaderSince == null) {
             leaderSince = presence.now();
@@ -49,7 +48,6 @@ final class NodeExpiryController {
         pending.values().removeIf(command -> command.toCompletableFuture().isDone());
     }
 
-    /** Discards what is known about removed nodes. */
     void prune(FabricView view) {
         lastQuarantined.keySet().removeIf(id -> view.node(id).isEmpty());
     }
@@ -70,7 +68,6 @@ final class NodeExpiryController {
         }
     }
 
-    /** Returns whether a deadline has passed and no command for the node is in flight. */
     private boolean isDue(FabricView view, Node node, Instant deadline) {
         return !pending.containsKey(node.id()) && !submitter.commandTime(view).isBefore(deadline);
     }

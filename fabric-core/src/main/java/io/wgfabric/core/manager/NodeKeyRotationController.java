@@ -33,15 +33,10 @@ final class NodeKeyRotationController {
     private final KeyRotationScheduler scheduler = new KeyRotationScheduler();
     private final Map<NodeId, PhaseProgress> phases = new HashMap<>();
 
-    /** Nodes that made another node's phase time out. Rotations do not wait for them until they converge again. */
+    /** Nodes that made a key rotation step time out. Rotations do not wait for them until they catch up. */
     private final Set<NodeId> stragglers = new HashSet<>();
 
-    /**
-     * The progress of one key rotation phase, as observed by this leader.
-     *
-     * @param startedAt when this leader first saw the phase
-     * @param convergedSince since when all other nodes have been converged, or null
-     */
+    /** When this leader first saw a key rotation phase, and since when all other nodes have applied it. */
     private record PhaseProgress(
             KeyRotation rotation,
             Instant startedAt,
@@ -52,14 +47,12 @@ final class NodeKeyRotationController {
         this.presence = presence;
     }
 
-    /** Discards all progress after a loss of leadership. */
     void reset() {
         phases.clear();
         stragglers.clear();
         scheduler.reset();
     }
 
-    /** Discards the progress of rotations that have ended. */
     void prune(FabricView view) {
         phases.keySet().removeIf(id -> view.node(id).map(Node::rotation).isEmpty());
     }
@@ -72,7 +65,6 @@ final class NodeKeyRotationController {
         }
     }
 
-    /** Advances or aborts the node's rotation, if it has one. */
     void advance(FabricView view, Node node) {
         KeyRotation rotation = node.rotation();
         if (rotation == null) {
@@ -129,19 +121,13 @@ final class NodeKeyRotationController {
         if (late.isEmpty() || late.contains(rotating.id())) {
             return false;
         }
-        LOGGER.log(
-                Level.WARNING,
-                "Nodes {0} did not apply a WireGuard key rotation step within {1} s;"
-                        + " rotations will not wait for these nodes until they catch up",
-                late,
-                PHASE_TIMEOUT.toSeconds());
+        String message = "Nodes {0} did not apply a WireGuard key rotation step within {1} s;"
+                + " rotations will not wait for these nodes until they catch up";
+        LOGGER.log(Level.WARNING, message, late, PHASE_TIMEOUT.toSeconds());
         return stragglers.addAll(late);
     }
 
-    /**
-     * Returns the nodes that have the rotating node in their netmap and have not reported convergence on the current
-     * phase.
-     */
+    /** Returns the peers of a node that have not yet applied the current phase of its key rotation. */
     private List<NodeId> unconverged(FabricView view, Node rotating, KeyRotation rotation) {
         // Compare epochs too: a node still on a previous epoch has converged on obsolete state.
         StateVersion target = new StateVersion(view.stateVersion().epoch(), rotation.since());
@@ -174,13 +160,9 @@ final class NodeKeyRotationController {
                 .submit(request, new AdvanceRotation(node.id(), rotation.phase(), abort))
                 .thenAccept(outcome -> {
                     if (outcome instanceof Outcome.Accepted && !unconverged.isEmpty()) {
-                        LOGGER.log(
-                                Level.INFO,
-                                "Key rotation of node {0} advanced past phase {1} without waiting"
-                                        + " for nodes {2}, which have not applied that phase",
-                                node.id(),
-                                rotation.phase(),
-                                unconverged);
+                        String message = "Key rotation of node {0} advanced past phase {1} without waiting"
+                                + " for nodes {2}, which have not applied that phase";
+                        LOGGER.log(Level.INFO, message, node.id(), rotation.phase(), unconverged);
                     }
                 });
     }

@@ -30,18 +30,11 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/**
- * Enables and disables WireGuard pre-shared keys (PSKs), and issues each node the PSKs for its tunnels. Thread-safe.
- */
+/** Enables and disables WireGuard pre-shared keys (PSKs), and issues them to nodes. Thread-safe. */
 public final class PresharedKeyIssuer {
     private final ReplicatedFabric fabric;
     private final Function<FabricView, Bytes> sealingKey;
 
-    /**
-     * Creates the service that issues pre-shared keys.
-     *
-     * @param sealingKey returns the sealing key for a view
-     */
     public PresharedKeyIssuer(ReplicatedFabric fabric, Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.sealingKey = sealingKey;

@@ -8,7 +8,6 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.ratelimit.ClientIpNormalizer;
 import io.wgfabric.core.state.InternalCommand.RecordRefusal;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,10 +26,7 @@ import java.util.function.LongSupplier;
  * {@value #MAX_AUDITED_PER_TOKEN} rejections of one token, further ones are only counted here.
  */
 public final class RejectionAggregator {
-    /**
-     * The maximum number of rejection counters that are kept for individual source addresses. Further sources share one
-     * counter per subject and reason.
-     */
+    /** The most client addresses whose rejected requests are counted separately. The others share a counter. */
     private static final int MAX_SOURCES = 64;
 
     /** The maximum number of distinct rejection counters. Beyond it, a single overflow counter is used. */
@@ -39,16 +35,10 @@ public final class RejectionAggregator {
     /** The maximum number of audit entries written in one burst. */
     private static final int BURST = 64;
 
-    /**
-     * The sustained rate limit for audit entries about rejections, in nanoseconds per entry. It allows 288 entries per
-     * day, of the 10,000 that are retained.
-     */
+    /** Limits audit entries about rejected requests to 288 per day, of the 10,000 that are retained. */
     private static final long NANOS_PER_ENTRY = 300_000_000_000L;
 
-    /**
-     * The number of rejections per token that are audited individually. It exceeds the expected number of concurrent
-     * joins with one token.
-     */
+    /** How many rejected uses of one join token are audited individually; more than the expected parallel joins. */
     public static final int MAX_AUDITED_PER_TOKEN = 256;
 
     private record CounterKey(String subject, Reason reason, String source) {}
@@ -77,12 +67,7 @@ public final class RejectionAggregator {
         lastRefillNanos = nanoTime.getAsLong();
     }
 
-    /**
-     * Counts a rejected request.
-     *
-     * @param subject the requested operation; a fixed keyword, never client input
-     * @param remoteAddress the client's network address
-     */
+    /** Counts a rejected request. The subject names the operation and must be a fixed keyword, never client input. */
     public synchronized void record(String subject, Reason reason, String remoteAddress) {
         increment(new CounterKey(subject, reason, ClientIpNormalizer.normalize(remoteAddress)), 1);
     }
@@ -130,17 +115,14 @@ public final class RejectionAggregator {
         }
     }
 
-    /** Removes and returns the oldest rejection counters, as many as the audit rate limit allows. */
     private synchronized List<Map.Entry<CounterKey, Integer>> drain() {
         long refill = (nanoTime.getAsLong() - lastRefillNanos) / NANOS_PER_ENTRY;
         budget = Math.min(BURST, budget + refill);
         lastRefillNanos += refill * NANOS_PER_ENTRY;
-        List<Map.Entry<CounterKey, Integer>> batch = new ArrayList<>();
-        for (Map.Entry<CounterKey, Integer> entry : counts.entrySet()) {
-            if (batch.size() < budget) {
-                batch.add(Map.entry(entry.getKey(), entry.getValue()));
-            }
-        }
+        List<Map.Entry<CounterKey, Integer>> batch = counts.entrySet().stream()
+                .limit(Math.max(0, budget))
+                .map(Map.Entry::copyOf)
+                .toList();
         batch.forEach(entry -> counts.remove(entry.getKey()));
         budget -= batch.size();
         return batch;

@@ -30,11 +30,6 @@ public final class SealingKeyRotation {
     private final ReplicatedFabric fabric;
     private final Function<FabricView, Bytes> sealingKey;
 
-    /**
-     * Creates the service that rotates the key that encrypts the cluster's secrets.
-     *
-     * @param sealingKey returns the sealing key for a view
-     */
     public SealingKeyRotation(ReplicatedFabric fabric, Function<FabricView, Bytes> sealingKey) {
         this.fabric = fabric;
         this.sealingKey = sealingKey;
@@ -49,18 +44,12 @@ public final class SealingKeyRotation {
         return fabric.submitOnce(actor, request, this::command).thenApply(outcome -> resultOf(outcome.orThrow()));
     }
 
-    /**
-     * Returns the state of the secret encryption key after the rotation with the given outcome. It has the generation
-     * that the rotation created, with the wrapped keys of the latest generation, which may already be newer.
-     */
-    private SealingKeyState resultOf(Outcome outcome) {
-        if (outcome instanceof Outcome.Accepted accepted) {
-            for (Event event : accepted.events()) {
-                if (event instanceof Event.SealingKeyRotated rotated) {
-                    return new SealingKeyState(
-                            rotated.generation(),
-                            fabric.view().sealingKeyState().wrapped());
-                }
+    /** Returns the key version that a rotation created, with the managers' copies of the latest key. */
+    private SealingKeyState resultOf(Outcome.Accepted outcome) {
+        for (Event event : outcome.events()) {
+            if (event instanceof Event.SealingKeyRotated rotated) {
+                return new SealingKeyState(
+                        rotated.generation(), fabric.view().sealingKeyState().wrapped());
             }
         }
         throw ReplicatedFabric.requestIdReused();

@@ -41,7 +41,6 @@ final class SigningKeyController {
         }
     }
 
-    /** Activates a published signing key, or retires the previous key once it is no longer needed. */
     private void advance(FabricView view, SigningKeyType key) {
         SigningKeyGenerations keys = view.signingKeyGenerations(key);
         if (keys.isStable() || !pending.toCompletableFuture().isDone()) {
@@ -57,7 +56,7 @@ final class SigningKeyController {
         }
     }
 
-    /** Returns whether nothing that is still valid depends on the previous key. */
+    /** Returns whether the previous signing key can be retired because nothing that is still valid depends on it. */
     private boolean canRetire(FabricView view, SigningKeyType key, SigningKeyGenerations keys) {
         return switch (key) {
             case CONFIG -> hasOverlapElapsed(keys, NETMAP_KEY_OVERLAP);
@@ -70,10 +69,7 @@ final class SigningKeyController {
         return !clock.instant().isBefore(keys.since().plus(overlap));
     }
 
-    /**
-     * Returns whether no join token created up to the given time is still usable. Such tokens carry the old key's
-     * signature and the old CA's pin.
-     */
+    /** Returns whether all join tokens created until the given time, which rely on the old keys, are unusable. */
     private boolean hasNoUsableToken(FabricView view, Instant createdUntil) {
         Instant now = clock.instant();
         return view.tokens().stream()

@@ -40,11 +40,6 @@ public final class SigningKeyRotation {
     private final Function<FabricView, Bytes> sealingKey;
     private final InstantSource clock;
 
-    /**
-     * Creates the service that rotates signing keys.
-     *
-     * @param sealingKey returns the sealing key for a view
-     */
     public SigningKeyRotation(
             ReplicatedFabric fabric,
             ClusterKeyring keyring,
@@ -84,33 +79,20 @@ public final class SigningKeyRotation {
         try {
             int sealingGeneration = view.sealingKeyState().generation();
             Bytes sealed = new SecretCipher(sealingKeyBytes).seal(SigningKeyHandler.keyName(key, generation), secret);
-            return switch (key) {
-                case TOKEN ->
-                    new RotateSigningKey(
-                            key,
-                            generation,
-                            sealingGeneration,
-                            sealed,
-                            Bytes.of(keyPair.getPublic().getEncoded()));
-                case CONFIG ->
-                    new RotateSigningKey(
-                            key,
-                            generation,
-                            sealingGeneration,
-                            sealed,
-                            signerCertificate(activeCa(view), generation, keyPair.getPublic()));
-                case AUTHORITY -> rotateCaCommand(view, generation, sealingGeneration, sealed, keyPair);
-            };
+            if (key == SigningKeyType.AUTHORITY) {
+                return rotateCaCommand(view, generation, sealingGeneration, sealed, keyPair);
+            }
+            Bytes publicPart = key == SigningKeyType.TOKEN
+                    ? Bytes.of(keyPair.getPublic().getEncoded())
+                    : signerCertificate(activeCa(view), generation, keyPair.getPublic());
+            return new RotateSigningKey(key, generation, sealingGeneration, sealed, publicPart);
         } finally {
             Arrays.fill(secret, (byte) 0);
             Arrays.fill(sealingKeyBytes, (byte) 0);
         }
     }
 
-    /**
-     * Creates the command for a CA rotation. The current CA cross-certifies the new CA, which certifies the netmap
-     * signing key.
-     */
+    /** Creates a CA rotation: the current CA cross-certifies the new CA, which certifies the netmap signing key. */
     private RotateSigningKey rotateCaCommand(
             FabricView view, int generation, int sealingGeneration, Bytes sealed, KeyPair keyPair) {
         Instant now = clock.instant();
@@ -130,10 +112,7 @@ public final class SigningKeyRotation {
                 signerGeneration);
     }
 
-    /**
-     * Returns the active CA in the given cluster state. Rejects the request if this manager's keyring lags behind a
-     * rotation, because its certificates would be invalid.
-     */
+    /** Returns the active CA, or rejects the request if this manager still has the key of the previous CA. */
     private CertificateAuthority activeCa(FabricView view) {
         CertificateAuthority ca = keyring.ca();
         Bytes activeCertificate = Netmap.caCertificates(view).get(0).certificate();
@@ -150,8 +129,6 @@ public final class SigningKeyRotation {
 
     /**
      * Retires an old signing key immediately, invalidating everything that it signed. Completes like {@link #rotate}.
-     *
-     * @param generation the generation of the old key
      */
     public CompletionStage<SigningKeyGenerations> retire(
             Actor actor, RequestId request, SigningKeyType key, int generation) {

@@ -68,12 +68,8 @@ final class VoterController {
             if (failure == null) {
                 LOGGER.log(Level.INFO, "Raft voter change completed: {0} {1}", action, voter);
             } else {
-                LOGGER.log(
-                        Level.DEBUG,
-                        "Raft voter change failed and will be retried: {0} {1}: {2}",
-                        action,
-                        voter,
-                        failure.getMessage());
+                String message = "Raft voter change failed and will be retried: {0} {1}: {2}";
+                LOGGER.log(Level.DEBUG, message, action, voter, failure.getMessage());
             }
         });
     }

@@ -89,7 +89,6 @@ public record Netmap(
         rules = rules == null ? null : List.copyOf(rules);
     }
 
-    /** Creates a netmap without an access policy. */
     public Netmap(
             ClusterId cluster,
             long epoch,
@@ -137,7 +136,6 @@ public record Netmap(
             filter = filter == null ? null : List.copyOf(filter);
         }
 
-        /** Creates a spoke configuration without a packet filter. */
         public SpokeConfig(NodeId receiver, List<Prefix> routes) {
             this(receiver, routes, null);
         }
@@ -152,14 +150,15 @@ public record Netmap(
             return Optional.empty();
         }
         PacketFilterCompiler filters = new PacketFilterCompiler(
-                rules, members.stream().map(Member::party).toList(), pools);
-        List<FilterRule> filter = new ArrayList<>(filters.compile(self.party(), self.subnetRoutes()));
+                rules, members.stream().map(Member::flowEndpoint).toList(), pools);
+        List<FilterRule> filter = new ArrayList<>(filters.compile(self.flowEndpoint(), self.subnetRoutes()));
         if (self.isGateway()) {
+            List<Member> devices = devices();
+            List<Prefix> routes = devices.stream()
+                    .flatMap(device -> device.subnetRoutes().stream())
+                    .toList();
             filter.addAll(filters.compileForDevices(
-                    devices().stream().map(Member::party).toList(),
-                    devices().stream()
-                            .flatMap(device -> device.subnetRoutes().stream())
-                            .toList()));
+                    devices.stream().map(Member::flowEndpoint).toList(), routes));
         }
         return Optional.of(filter);
     }
@@ -171,7 +170,7 @@ public record Netmap(
                 : members.stream().filter(member -> !member.isDevice()).toList();
     }
 
-    /** Returns the devices, which are reached through gateways. */
+    /** Returns the devices: WireGuard clients without an agent, which are reached through gateways. */
     public List<Member> devices() {
         return gateways == null
                 ? List.of()
@@ -180,23 +179,20 @@ public record Netmap(
 
     /** Returns whether the access policy allows one member to connect to any port of another. */
     public boolean allowsAnyPort(Member from, Member to) {
-        FlowEndpoint source = from.party();
-        FlowEndpoint target = to.party();
+        FlowEndpoint source = from.flowEndpoint();
+        FlowEndpoint target = to.flowEndpoint();
         return rules == null
                 || rules.stream().anyMatch(rule -> source.matches(rule.from()) && target.matches(rule.to()));
     }
 
-    /** Returns whether the topology is hub-and-spoke. */
     public boolean isHubAndSpoke() {
         return topology == Topology.HUB;
     }
 
-    /** Returns the DNS domain and custom records, or the defaults if none are set. */
     public DnsSettings dnsOrDefault() {
         return dns == null ? DnsSettings.DEFAULT : dns;
     }
 
-    /** Returns whether any member has a key rotation in progress. */
     public boolean isRotating() {
         return members.stream().anyMatch(member -> member.rotation() != null);
     }
@@ -241,7 +237,6 @@ public record Netmap(
             routes = routes == null ? null : List.copyOf(routes);
         }
 
-        /** Creates a member without tags. */
         public Member(
                 NodeId id,
                 NodeName name,
@@ -257,7 +252,6 @@ public record Netmap(
             this(id, name, role, addresses, keys, endpoints, joined, api, rotation, hub, routes, null, null);
         }
 
-        /** Creates a member without a hub setting or subnet routes. */
         public Member(
                 NodeId id,
                 NodeName name,
@@ -271,17 +265,13 @@ public record Netmap(
             this(id, name, role, addresses, keys, endpoints, joined, api, rotation, null, null);
         }
 
-        /**
-         * Creates the netmap entry for a node, with only the tags that the access policy references.
-         *
-         * @param policyTags the tags that the access policy references
-         */
         static Member of(Node node, Set<String> policyTags) {
             @Nullable SortedSet<String> tags = null;
             if (!Collections.disjoint(node.tags(), policyTags)) {
                 tags = new TreeSet<>(node.tags());
                 tags.retainAll(policyTags);
             }
+            List<Prefix> routes = node.routing().activeRoutes();
             return new Member(
                     node.id(),
                     node.name(),
@@ -293,9 +283,7 @@ public record Netmap(
                     node.services() == null ? null : node.services().api(),
                     node.rotation(),
                     node.routing().isBypassed() ? Boolean.FALSE : node.routing().hub(),
-                    node.routing().activeRoutes().isEmpty()
-                            ? null
-                            : node.routing().activeRoutes(),
+                    routes.isEmpty() ? null : routes,
                     tags,
                     node.routing().gateway());
         }
@@ -327,7 +315,7 @@ public record Netmap(
             return routes == null ? List.of() : routes;
         }
 
-        private FlowEndpoint party() {
+        private FlowEndpoint flowEndpoint() {
             return FlowEndpoint.of(name, role, tags == null ? Set.of() : tags, addresses);
         }
 
@@ -351,17 +339,15 @@ public record Netmap(
     public static Optional<Netmap> of(FabricView view) {
         return view.cluster().map(cluster -> {
             Set<String> policyTags = policyTags(cluster);
+            Stream<Node> active = view.nodes().stream().filter(Node::isActive);
             return of(
                     cluster,
                     view,
-                    view.nodes().stream()
-                            .filter(Node::isActive)
-                            .map(node -> Member.of(node, policyTags))
-                            .toList());
+                    active.map(node -> Member.of(node, policyTags)).toList());
         });
     }
 
-    /** Returns the tags that the access policy references. Netmaps omit all other tags. */
+    /** Returns the node tags that the access policy references. Netmaps omit all other tags. */
     static Set<String> policyTags(Cluster cluster) {
         return cluster.accessPolicy().stream()
                 .flatMap(policy -> policy.expandedRules().stream())
@@ -373,6 +359,7 @@ public record Netmap(
 
     static Netmap of(Cluster cluster, FabricView view, List<Member> members) {
         int oldest = view.signingKeyGenerations(SigningKeyType.CONFIG).oldest();
+        Topology topology = cluster.meshSettings().topology();
         return new Netmap(
                 cluster.id(),
                 cluster.epoch(),
@@ -382,9 +369,7 @@ public record Netmap(
                 members,
                 oldest == 1 ? null : oldest,
                 view.signingKeyGenerations(SigningKeyType.AUTHORITY).newest() == 1 ? null : caCertificates(view),
-                cluster.meshSettings().topology() == Topology.MESH
-                        ? null
-                        : cluster.meshSettings().topology(),
+                topology == Topology.MESH ? null : topology,
                 null,
                 cluster.accessPolicy().map(AccessPolicy::expandedRules).orElse(null),
                 cluster.dns().equals(DnsSettings.DEFAULT) ? null : cluster.dns(),
@@ -392,9 +377,7 @@ public record Netmap(
     }
 
     /**
-     * Returns the CA certificates in the given cluster state, the active one first.
-     *
-     * @throws CryptoException if the cluster is not bootstrapped or a certificate is missing
+     * Returns the cluster's CA certificates, the active one first. Throws {@link CryptoException} if one is missing.
      */
     public static List<CaCertificate> caCertificates(FabricView view) {
         Cluster cluster = view.cluster().orElseThrow(() -> new CryptoException("cluster is not bootstrapped yet"));
@@ -415,7 +398,6 @@ public record Netmap(
                 .orElseThrow(() -> new CryptoException("certificate '" + name + "' not found in the cluster state"));
     }
 
-    /** Returns the state version, which orders netmaps. */
     public StateVersion stateVersion() {
         return new StateVersion(epoch, revision);
     }
@@ -425,10 +407,7 @@ public record Netmap(
         return with(Revision.ZERO, List.of());
     }
 
-    /**
-     * Returns a copy with only the fields that identify the cluster, the receiving node and the trusted keys. Only a
-     * full netmap may change them, never a delta.
-     */
+    /** Returns only the fields that a delta must not change: the cluster, the receiver and the trusted keys. */
     Netmap trustFields() {
         SpokeConfig receiverOnly = spoke == null ? null : new SpokeConfig(spoke.receiver(), List.of());
         return new Netmap(
@@ -456,15 +435,12 @@ public record Netmap(
                 gateways);
     }
 
-    /**
-     * Returns whether a node may use this netmap. One that was signed for another spoke omits members that the node
-     * needs.
-     */
+    /** Returns whether a node may use this netmap, which is not the case if it was built for another node. */
     public boolean isFor(NodeId node) {
         return spoke == null || spoke.receiver().equals(node);
     }
 
-    /** Returns the subnet routes of nodes that this netmap omits, which are reached through a hub. */
+    /** Returns the subnets that are reached through a hub because their routers are not in this netmap. */
     public List<Prefix> routesViaHubs() {
         return spoke == null ? List.of() : spoke.routes();
     }
@@ -478,7 +454,6 @@ public record Netmap(
         return Optional.empty();
     }
 
-    /** Returns a copy with only the members that match a predicate. */
     public Netmap filterMembers(Predicate<Member> predicate) {
         return with(revision, members.stream().filter(predicate).toList());
     }
@@ -488,10 +463,7 @@ public record Netmap(
         return members.stream().map(Member::api).filter(Objects::nonNull).toList();
     }
 
-    /**
-     * Returns the {@code HOST:PORT} of every manager's REST API on the overlay network. A manager that listens on a
-     * single address is not reachable there.
-     */
+    /** Returns each manager's REST API {@code HOST:PORT} on the overlay network, where it may not be listening. */
     public List<String> managerOverlayApis() {
         return members.stream()
                 .filter(member -> member.api() != null && !member.addresses().isEmpty())

@@ -90,10 +90,7 @@ public record NetmapDelta(
                 removed);
     }
 
-    /**
-     * Returns the index of the first member whose ID is at least {@code id}, and records the skipped members as
-     * removed.
-     */
+    /** Adds the members with IDs below {@code id} to {@code removed}, and returns the index after them. */
     private static int skipRemoved(List<Member> members, int start, NodeId id, List<NodeId> removed) {
         int index = start;
         while (index < members.size() && members.get(index).id().compareTo(id) < 0) {

@@ -1,9 +1,6 @@
 package io.wgfabric.core.netmap;
 
-/**
- * Thrown when a delta does not apply to the node's current netmap. The current netmap remains valid, and the node needs
- * a full one to catch up.
- */
+/** Thrown when a delta does not apply to a node's netmap. That netmap remains valid, but a full one is needed. */
 public final class NetmapGapException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -38,11 +38,6 @@ public final class NetmapSigner {
         this(key, signer, TrustBundle.of(ca));
     }
 
-    /**
-     * Creates a signer from a signing key and its certificate.
-     *
-     * @param trustBundle provides the issuer chain that is sent with the signer's certificate
-     */
     public NetmapSigner(PrivateKey key, X509Certificate signer, TrustBundle trustBundle) {
         this.key = key;
         JsonWebSignature jws = new JsonWebSignature();
@@ -60,7 +55,6 @@ public final class NetmapSigner {
         return id;
     }
 
-    /** Returns the number of signatures that this signer has created. */
     public long signatureCount() {
         return signatureCount.sum();
     }

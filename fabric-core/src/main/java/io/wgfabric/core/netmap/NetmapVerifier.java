@@ -22,9 +22,7 @@ import org.jose4j.lang.InvalidAlgorithmException;
 import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Verifies that a netmap or delta was signed for this cluster by a key that a trusted CA has certified. Thread-safe.
- */
+/** Verifies that a netmap or delta was signed for this cluster by a key that a trusted CA certified. Thread-safe. */
 public final class NetmapVerifier {
     /** The maximum length of a signed netmap, in characters. */
     public static final int MAX_LENGTH = 64 << 20;
@@ -38,31 +36,21 @@ public final class NetmapVerifier {
 
     private volatile @Nullable VerifiedChain lastVerifiedChain;
 
-    /**
-     * Creates a verifier for the netmaps of one cluster.
-     *
-     * @param trustBundle supplies the current trust bundle; called for each netmap
-     */
+    /** Creates a verifier for one cluster that looks up the trusted CAs again for each netmap. */
     public NetmapVerifier(ClusterId cluster, Supplier<TrustBundle> trustBundle, InstantSource clock) {
         this.cluster = cluster;
         this.trustBundle = trustBundle;
         this.clock = clock;
     }
 
-    /**
-     * Verifies a full netmap.
-     *
-     * @throws CryptoException if verification fails
-     */
+    /** Verifies a signed full netmap, or throws {@link CryptoException}. */
     public Netmap verify(String compact) {
         return verifyFull(compact, 1).netmap();
     }
 
     /**
-     * Verifies a full netmap and its deltas, rejecting retired signing keys.
-     *
-     * @param minSignerGeneration the oldest trusted signing key generation, from a previously verified netmap
-     * @throws CryptoException if the netmap or a delta fails verification
+     * Verifies a full netmap and its deltas, or throws {@link CryptoException}. Signing keys older than {@code
+     * minSignerGeneration}, which comes from a previously verified netmap, are rejected.
      */
     public VerifiedNetmap verify(SignedNetmap signed, int minSignerGeneration) {
         VerifiedNetmap verified = verifyFull(signed.base(), minSignerGeneration);
@@ -76,20 +64,12 @@ public final class NetmapVerifier {
         return verified;
     }
 
-    /**
-     * The result of restoring a stored netmap and applying its deltas up to the first invalid one.
-     *
-     * @param verified the last netmap before the first invalid delta
-     * @param deltas the number of deltas applied
-     * @param error why the next delta is invalid; null if all were applied
-     */
+    /** A stored netmap with its valid deltas applied, their number, and why the next delta is invalid, if any. */
     public record RestoreResult(
             VerifiedNetmap verified, int deltas, @Nullable String error) {}
 
     /**
-     * Restores a stored netmap, applying deltas up to the first invalid one.
-     *
-     * @throws CryptoException if the base netmap fails verification
+     * Restores a stored netmap up to its first invalid delta. Throws {@link CryptoException} if the base is invalid.
      */
     public RestoreResult restore(SignedNetmap stored) {
         VerifiedNetmap verified = verifyFull(stored.base(), 1);
@@ -106,7 +86,6 @@ public final class NetmapVerifier {
     /**
      * Verifies a delta and applies it to a verified netmap.
      *
-     * @param line the delta, as returned by {@link SignedNetmapDelta#line}
      * @throws CryptoException if the delta fails verification or is not newer than the netmap
      * @throws NetmapGapException if the delta is authentic but does not apply to the netmap
      */
@@ -233,7 +212,6 @@ public final class NetmapVerifier {
         return proposed == null ? trusted : trusted.update(proposed, clock.instant());
     }
 
-    /** Verifies a chain against the trust bundle and returns the signer's certificate. */
     private X509Certificate verifySigner(List<X509Certificate> chain, TrustBundle trusted)
             throws GeneralSecurityException {
         if (chain == null || chain.isEmpty() || !chainsTo(chain, trusted)) {

@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,12 +31,8 @@ public final class PublishedNetmap {
     public record PublishedDelta(Revision previous, Revision revision, Bytes digest, String text, byte[] line) {
         static PublishedDelta of(NetmapDelta delta, SignedNetmapDelta signed) {
             String text = signed.line();
-            return new PublishedDelta(
-                    delta.previous(),
-                    delta.revision(),
-                    delta.digest(),
-                    text,
-                    (text + "\n").getBytes(StandardCharsets.UTF_8));
+            byte[] line = (text + "\n").getBytes(StandardCharsets.UTF_8);
+            return new PublishedDelta(delta.previous(), delta.revision(), delta.digest(), text, line);
         }
     }
 
@@ -59,7 +56,7 @@ public final class PublishedNetmap {
         this.deltas = deltas;
     }
 
-    /** Signs a netmap as the base, with no deltas. */
+    /** Signs a full netmap, on which later deltas build. */
     public static PublishedNetmap of(Netmap netmap, NetmapSigner signer) {
         return rebase(NetmapWithDigest.of(netmap), signer, List.of());
     }
@@ -70,7 +67,6 @@ public final class PublishedNetmap {
                 latest, signer, base, latest.netmap().revision(), newestWithin(retained, base.length()));
     }
 
-    /** Returns the newest deltas whose total size is within the limit. */
     private static List<PublishedDelta> newestWithin(List<PublishedDelta> deltas, int maxBytes) {
         int from = deltas.size();
         long total = 0;
@@ -81,11 +77,7 @@ public final class PublishedNetmap {
         return List.copyOf(deltas.subList(from, deltas.size()));
     }
 
-    /**
-     * Publishes a newer netmap.
-     *
-     * @param currentSigner the current signer; a change of signer or trust settings starts a new base
-     */
+    /** Publishes a newer netmap as a delta, or in full if the signer or the trust settings have changed. */
     public PublishedNetmap next(Netmap netmap, NetmapSigner currentSigner) {
         if (currentSigner != signer || !netmap.trustFields().equals(netmap().trustFields())) {
             return of(netmap, currentSigner);
@@ -120,36 +112,25 @@ public final class PublishedNetmap {
         return latest.digest();
     }
 
-    /** Returns the signer of the base and all deltas. */
     public NetmapSigner signer() {
         return signer;
     }
 
     /** Returns the signed full netmap and its subsequent deltas, as sent to a node that has no netmap. */
     public SignedNetmap signed() {
-        return new SignedNetmap(
-                base,
-                deltas.stream()
-                        .filter(delta -> baseRevision.isBefore(delta.revision()))
-                        .map(PublishedDelta::text)
-                        .toList());
+        Stream<PublishedDelta> sinceBase = deltas.stream().filter(delta -> baseRevision.isBefore(delta.revision()));
+        return new SignedNetmap(base, sinceBase.map(PublishedDelta::text).toList());
     }
 
-    /**
-     * Returns the next delta for a node that has the given version from this signer.
-     *
-     * @return null if the node is up to date or no retained delta applies
-     */
+    /** Returns the next delta for a node with the given netmap version, or null if it is current or too old. */
     public @Nullable PublishedDelta nextDelta(StateVersion nodeVersion) {
         List<PublishedDelta> missed = deltasSince(nodeVersion);
         return missed.isEmpty() ? null : missed.get(0);
     }
 
     /**
-     * Returns the deltas from the given version to the latest, in order. Their total size is at most that of the base,
-     * unless there is only one.
-     *
-     * @return an empty list if the version is current or too old
+     * Returns the deltas from the given netmap version to the latest, or none if it is current or too old. Unless there
+     * is only one, they are together no larger than the full netmap.
      */
     public List<PublishedDelta> deltasSince(StateVersion nodeVersion) {
         if (nodeVersion.epoch() != netmap().epoch()) {
@@ -165,10 +146,9 @@ public final class PublishedNetmap {
                 low = middle + 1;
             }
         }
-        return low == deltas.size()
-                        || nodeVersion.revision().isBefore(deltas.get(low).previous())
-                ? List.of()
-                : deltas.subList(low, deltas.size());
+        boolean applies = low < deltas.size()
+                && !nodeVersion.revision().isBefore(deltas.get(low).previous());
+        return applies ? deltas.subList(low, deltas.size()) : List.of();
     }
 
     /** Returns the digest of the netmap at the given revision, if known. The revision refers to the current epoch. */

@@ -21,11 +21,7 @@ public record SignedNetmap(String base, List<String> deltas) {
         return new SignedNetmap(base, List.of());
     }
 
-    /**
-     * Returns the latest state version that the deltas claim, without verifying them.
-     *
-     * @return {@link StateVersion#NONE} if there is no readable delta
-     */
+    /** Returns the latest version that the unverified deltas claim, or {@link StateVersion#NONE}. */
     public StateVersion unverifiedVersion() {
         StateVersion latest = StateVersion.NONE;
         for (String line : deltas) {

@@ -33,19 +33,12 @@ public record SignedNetmapDelta(String signature, String payload) {
 
     private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
 
-    /**
-     * Returns whether a line of the netmap update stream has the prefix and suffix of a signed delta. A truncated line
-     * is no evidence against its sender.
-     */
+    /** Returns whether a line looks like a complete signed delta. A truncated line does not indicate tampering. */
     public static boolean hasDeltaFraming(String line) {
         return line.startsWith(PREFIX) && line.endsWith("}" + SUFFIX);
     }
 
-    /**
-     * Parses a signed delta from one line of JSON, without verifying its signature.
-     *
-     * @throws CryptoException if the line is not a signed delta
-     */
+    /** Parses a signed delta without verifying it. Throws {@link CryptoException} if the line is malformed. */
     public static SignedNetmapDelta parse(String line) {
         if (!line.startsWith(PREFIX)
                 || !line.startsWith(SEPARATOR, PREFIX.length() + SIGNATURE_LENGTH)

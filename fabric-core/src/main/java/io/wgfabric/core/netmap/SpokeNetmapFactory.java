@@ -17,6 +17,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,21 +28,16 @@ import org.jspecify.annotations.Nullable;
 public final class SpokeNetmapFactory {
     private final FabricView view;
 
-    /** The netmap without its members. */
     private final Netmap header;
 
     /** The members in every spoke's netmap, sorted by ID. */
     private final List<Member> visibleMembers = new ArrayList<>();
 
-    /**
-     * The subnet routes of spokes. Default routes are excluded, because only nodes with a direct tunnel can use an exit
-     * node.
-     */
+    /** The spokes' subnet routes, without default routes: using an exit node requires a direct tunnel. */
     private final List<Prefix> routes;
 
     private final Set<String> policyTags;
 
-    /** The compiler of the spokes' packet filters, or null if there is no access policy. */
     private final @Nullable PacketFilterCompiler filters;
 
     private SpokeNetmapFactory(Cluster cluster, FabricView view) {
@@ -49,15 +45,9 @@ public final class SpokeNetmapFactory {
         header = Netmap.of(cluster, view, List.of());
         policyTags = Netmap.policyTags(cluster);
         List<AccessRule> rules = header.rules();
-        filters = rules == null
-                ? null
-                : new PacketFilterCompiler(
-                        rules,
-                        view.nodes().stream()
-                                .filter(Node::isActive)
-                                .map(FlowEndpoint::of)
-                                .toList(),
-                        cluster.pools());
+        Stream<FlowEndpoint> active =
+                view.nodes().stream().filter(Node::isActive).map(FlowEndpoint::of);
+        filters = rules == null ? null : new PacketFilterCompiler(rules, active.toList(), cluster.pools());
         List<Prefix> spokeRoutes = new ArrayList<>();
         for (Node node : cluster.gateways() == null ? view.routers() : view.nodes()) {
             if (!node.isActive()) {
@@ -74,16 +64,12 @@ public final class SpokeNetmapFactory {
         routes = List.copyOf(spokeRoutes);
     }
 
-    /**
-     * Creates a factory for the given cluster state.
-     *
-     * @throws java.util.NoSuchElementException if the cluster is not bootstrapped
-     */
+    /** Creates a factory for the state of a bootstrapped cluster. */
     public static SpokeNetmapFactory of(FabricView view) {
         return new SpokeNetmapFactory(view.cluster().orElseThrow(), view);
     }
 
-    /** Returns whether a node is a spoke, and therefore gets its own netmap. */
+    /** Returns whether a node has tunnels only to hubs (is a spoke), and therefore gets its own netmap. */
     public static boolean isSpoke(FabricView view, NodeId node) {
         return isHubAndSpoke(view)
                 && view.node(node)
@@ -106,10 +92,7 @@ public final class SpokeNetmapFactory {
                 .isPresent();
     }
 
-    /**
-     * Returns whether spokes have a node in their netmaps. Devices are included because spokes must know which gateway
-     * their packets come from.
-     */
+    /** Returns whether spokes see a node. They see devices in order to know which gateway their packets come from. */
     private static boolean isVisibleToSpokes(Node node) {
         return node.isHub() || node.isManager() || node.isDevice();
     }
@@ -118,7 +101,7 @@ public final class SpokeNetmapFactory {
         return header.stateVersion();
     }
 
-    /** Returns a node's netmap, which is the shared one unless the node is a spoke. */
+    /** Returns a node's netmap: its own if it has tunnels only to hubs, otherwise the one that all nodes share. */
     public Netmap of(NodeId node) {
         if (!isSpoke(view, node)) {
             return Netmap.of(view).orElseThrow();

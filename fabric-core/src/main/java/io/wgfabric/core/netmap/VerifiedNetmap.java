@@ -53,7 +53,6 @@ public final class VerifiedNetmap {
         return signer;
     }
 
-    /** Returns the certificate chain, starting with the signer's certificate. */
     List<X509Certificate> chain() {
         return chain;
     }
@@ -63,7 +62,6 @@ public final class VerifiedNetmap {
         return generation;
     }
 
-    /** Returns the protected JWS header of the signer's deltas. */
     String header() {
         return header;
     }

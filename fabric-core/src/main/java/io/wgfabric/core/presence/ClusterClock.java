@@ -37,21 +37,13 @@ public final class ClusterClock implements InstantSource {
     /** The largest backward step in another manager's reported time that is attributed to message delay. */
     private static final Duration MAX_MESSAGE_DELAY = Duration.ofSeconds(1);
 
-    /**
-     * The number of consecutive skewed readings before a warning is logged. A suspended process briefly receives stale
-     * times.
-     */
+    /** Consecutive readings of clock skew before a warning is logged; a suspended process briefly sees old times. */
     private static final int SKEW_WARNING_THRESHOLD = 3;
 
     private static final byte[] DATAGRAM_PREFIX = {'{', '"', 'c', 'l'};
     private static final Logger LOGGER = System.getLogger(ClusterClock.class.getName());
 
-    /**
-     * The datagram in which a manager broadcasts its time.
-     *
-     * @param clock the sender's wall-clock time
-     * @param asks true if the sender lacks a quorum of readings and requests an immediate reply; otherwise null
-     */
+    /** A manager's broadcast of its wall-clock time. {@code asks} requests an immediate reply from the others. */
     public record ClockMessage(Instant clock, @Nullable Boolean asks) {}
 
     private final InstantSource wallClock;
@@ -67,22 +59,10 @@ public final class ClusterClock implements InstantSource {
 
     private int skewedCount;
 
-    /**
-     * Creates a cluster clock that exchanges times with the other managers through the replicated log's datagrams.
-     *
-     * @param wallClock this host's wall clock
-     * @param monotonicClock a monotonic clock
-     */
     public ClusterClock(InstantSource wallClock, InstantSource monotonicClock, ReplicatedLog log) {
         this(wallClock, monotonicClock, log::status, log::broadcast);
     }
 
-    /**
-     * Creates a cluster clock that exchanges times with the other managers through the given function.
-     *
-     * @param status supplies the voters and connected members
-     * @param broadcast sends a datagram to all other managers
-     */
     public ClusterClock(
             InstantSource wallClock,
             InstantSource monotonicClock,
@@ -112,7 +92,7 @@ public final class ClusterClock implements InstantSource {
         return now.isAfter(readings.upperBound()) ? readings.upperBound() : now;
     }
 
-    /** Returns the cluster time used to evaluate commands, or empty until a majority of clocks is known. */
+    /** Returns the latest time that a majority of managers' clocks have reached, or empty until it is known. */
     public Optional<Instant> clusterTime() {
         ClockReadings readings = readClocks();
         return readings.hasQuorum() ? Optional.of(readings.lowerBound()) : Optional.empty();
@@ -133,11 +113,7 @@ public final class ClusterClock implements InstantSource {
         return Optional.of(fromLower.abs().compareTo(fromUpper.abs()) < 0 ? fromUpper : fromLower);
     }
 
-    /**
-     * The current times of the voters' clocks.
-     *
-     * @param sorted the times in ascending order
-     */
+    /** The current times of the Raft voters' clocks, in ascending order. */
     private record ClockReadings(List<Instant> sorted, int majority) {
         boolean hasQuorum() {
             return sorted.size() >= majority;
@@ -185,19 +161,13 @@ public final class ClusterClock implements InstantSource {
             }
             skewedCount = 0;
         } else if (++skewedCount == SKEW_WARNING_THRESHOLD) {
-            LOGGER.log(
-                    Level.WARNING,
-                    "The local clock is {0} s {1} the other managers; synchronize it with NTP",
-                    String.valueOf(skew.abs().toSeconds()),
-                    skew.isNegative() ? "behind" : "ahead of");
+            String message = "The local clock is {0} s {1} the other managers; synchronize it with NTP";
+            String direction = skew.isNegative() ? "behind" : "ahead of";
+            LOGGER.log(Level.WARNING, message, String.valueOf(skew.abs().toSeconds()), direction);
         }
     }
 
-    /**
-     * Handles a datagram if it is a clock message. Malformed messages are dropped, since another follows shortly.
-     *
-     * @return whether the datagram is a clock message
-     */
+    /** Handles a datagram if it carries another manager's time, and returns whether it did. Drops malformed ones. */
     public boolean receive(String sender, byte[] datagram) {
         for (int i = 0; i < DATAGRAM_PREFIX.length; i++) {
             if (datagram.length <= i || datagram[i] != DATAGRAM_PREFIX[i]) {
@@ -222,7 +192,7 @@ public final class ClusterClock implements InstantSource {
         return decrease.isNegative() || decrease.compareTo(MAX_MESSAGE_DELAY) > 0 ? measured : previous;
     }
 
-    /** Advances the cluster uptime to the value recorded in an applied command. */
+    /** Advances the count of how long the cluster has been running to the value in an applied command. */
     public synchronized void advanceUptime(Instant uptime) {
         Duration offset = Duration.between(monotonicClock.instant(), uptime);
         if (uptimeOffset == null || uptimeOffset.compareTo(offset) < 0) {

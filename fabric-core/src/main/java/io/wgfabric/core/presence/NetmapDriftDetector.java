@@ -30,34 +30,17 @@ public final class NetmapDriftDetector {
 
     private static final Logger LOGGER = System.getLogger(NetmapDriftDetector.class.getName());
 
-    /**
-     * The node that a heartbeat describes, and whether it arrived directly or through another manager.
-     *
-     * @param direct whether the heartbeat came directly from the node
-     */
+    /** The node that a heartbeat describes, and whether it arrived directly or through another manager. */
     private record ReportSource(NodeId node, boolean direct) {}
 
-    /**
-     * A difference between a node's netmap and the expected one.
-     *
-     * @param since when the mismatch was first seen
-     * @param reported whether it has outlasted the grace period and been reported
-     */
+    /** A difference between a node's netmap and the expected one. It is reported once it has persisted. */
     private record Mismatch(Instant since, String description, boolean reported) {}
 
-    /**
-     * A netmap version that this manager has published.
-     *
-     * @param since when this manager first published the version
-     */
     private record PublishedVersion(StateVersion version, Instant since) {}
 
     /** Recently published netmap versions. Thread-safe. */
     private static final class VersionHistory {
-        /**
-         * The recently published netmap versions, oldest first. The first is the latest that every node should have by
-         * now, or soon will.
-         */
+        /** Recent netmap versions, oldest first, starting with the latest that every node should have by now. */
         private final Deque<PublishedVersion> versions = new ArrayDeque<>();
 
         /** Returns the netmap version that every node should have received by now. */
@@ -81,7 +64,6 @@ public final class NetmapDriftDetector {
     private final LongAdder driftCount = new LongAdder();
     private final LongAdder rejectedCount = new LongAdder();
 
-    /** The version history of the shared netmap. */
     private final VersionHistory sharedHistory = new VersionHistory();
 
     private final Map<NodeId, VersionHistory> spokeHistories = new ConcurrentHashMap<>();
@@ -145,13 +127,9 @@ public final class NetmapDriftDetector {
         if (!mismatch.reported() && !mismatch.since().plus(GRACE_PERIOD).isAfter(now)) {
             mismatches.put(source, new Mismatch(mismatch.since(), description, true));
             driftCount.increment();
-            LOGGER.log(
-                    Level.WARNING,
-                    "Node {0} has been out of sync with the cluster state for {2} s: {1}. Check the"
-                            + " connection from the node to the managers; if that works, a manager may be compromised",
-                    source.node(),
-                    description,
-                    GRACE_PERIOD.toSeconds());
+            String message = "Node {0} has been out of sync with the cluster state for {2} s: {1}. Check the"
+                    + " connection from the node to the managers; if that works, a manager may be compromised";
+            LOGGER.log(Level.WARNING, message, source.node(), description, GRACE_PERIOD.toSeconds());
         }
     }
 
@@ -163,12 +141,9 @@ public final class NetmapDriftDetector {
         long increase = previous == null || total < previous ? total : total - previous;
         rejectedCount.add(increase);
         if (increase > 0 && (previous == null || previous == 0 || total < previous)) {
-            LOGGER.log(
-                    Level.WARNING,
-                    "Node {0} has rejected {1} netmaps: a manager or an on-path attacker is sending"
-                            + " modified, stale or foreign netmaps; see the agent log on that node",
-                    node,
-                    total);
+            String message = "Node {0} has rejected {1} netmaps: a manager or an on-path attacker is sending"
+                    + " modified, stale or foreign netmaps; see the agent log on that node";
+            LOGGER.log(Level.WARNING, message, node, total);
         }
     }
 
@@ -193,7 +168,6 @@ public final class NetmapDriftDetector {
         return rejectedCount.sum();
     }
 
-    /** Discards the data of nodes that are no longer members. */
     public void retain(Predicate<NodeId> isMember) {
         mismatches.keySet().removeIf(source -> !isMember.test(source.node()));
         rejectionTotals.keySet().removeIf(node -> !isMember.test(node));

@@ -29,26 +29,19 @@ public final class NodePresenceTracker {
     /** The interval between a node's liveness signals: heartbeats or acknowledgments on its netmap stream. */
     public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(5);
 
-    /**
-     * The heartbeat interval of an idle node whose netmap update stream already shows that it is alive. It is below the
-     * manager's 30 s idle connection timeout.
-     */
+    /** The heartbeat interval of an idle node with an open netmap stream; below the 30 s connection timeout. */
     public static final Duration IDLE_HEARTBEAT_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(5);
 
     /** The heartbeat interval of a router or gateway that has a standby to fail over to. */
     public static final Duration FAILOVER_HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
-    /** The time without a heartbeat after which a node is suspect. */
+    /** The time without a heartbeat after which a node is suspected of being offline. */
     public static final Duration SUSPECT_AFTER = Duration.ofSeconds(11);
-    /**
-     * The time without a heartbeat after which a node is offline. All managers detect a disconnected node within 15 s.
-     */
+    /** The time without a heartbeat after which a node is offline, so that all managers notice within 15 s. */
     public static final Duration OFFLINE_AFTER = Duration.ofSeconds(14);
 
-    /** The maximum number of heartbeats in one gossip datagram. */
-    private static final int BATCH_SIZE = 400;
+    private static final int HEARTBEATS_PER_DATAGRAM = 400;
 
-    /** The maximum number of nodes whose tunnel reports are sent in one gossip datagram. */
-    private static final int PAIRS_BATCH_SIZE = 500;
+    private static final int REPORTING_NODES_PER_DATAGRAM = 500;
 
     public enum Status {
         ONLINE,
@@ -77,12 +70,7 @@ public final class NodePresenceTracker {
         }
     }
 
-    /**
-     * A subset of one node's tunnel status reports, as gossiped to other managers. These are gossiped separately so
-     * that older managers can still parse the heartbeats.
-     *
-     * @param ageMillis the reports' age when the datagram was sent
-     */
+    /** A node's tunnel status reports, gossiped apart from heartbeats so that older managers can parse those. */
     record PairGossip(NodeId node, long ageMillis, List<TunnelReport> pairs) {
         PairGossip {
             Objects.requireNonNull(node);
@@ -94,7 +82,6 @@ public final class NodePresenceTracker {
         }
     }
 
-    /** A gossip datagram with the tunnel status reports of several nodes. */
     record PairsDatagram(List<PairGossip> nodes) {
         PairsDatagram {
             nodes = List.copyOf(nodes);
@@ -118,10 +105,7 @@ public final class NodePresenceTracker {
             @Nullable String from,
             Heartbeat heartbeat) {
 
-        /**
-         * Merges two heartbeat records of one node, keeping the newer heartbeat. The earlier start time is kept if the
-         * node was not offline in between.
-         */
+        /** Keeps the newer of two heartbeats, with the earlier start time unless the node was offline in between. */
         private static LastHeartbeat merged(LastHeartbeat a, LastHeartbeat b) {
             LastHeartbeat later = a.at.isBefore(b.at) ? b : a;
             LastHeartbeat earlier = a.at.isBefore(b.at) ? a : b;
@@ -132,11 +116,7 @@ public final class NodePresenceTracker {
         }
     }
 
-    /**
-     * A device's latest WireGuard handshake with any gateway.
-     *
-     * @param at the time of the report
-     */
+    /** A device's latest WireGuard handshake with any gateway, and when it was reported. */
     public record DeviceSession(NodeId gateway, Instant at, DeviceTunnelReport report) {
         /** The lifetime of a WireGuard session (REJECT_AFTER_TIME). */
         private static final Duration SESSION_LIFETIME = Duration.ofMinutes(3);
@@ -165,21 +145,14 @@ public final class NodePresenceTracker {
     private final Map<NodeId, DeviceSession> deviceSessions = new ConcurrentHashMap<>();
     private final TunnelReportTable pairs;
 
-    /**
-     * The time at which this manager began waiting for each node that has not sent a heartbeat yet. The node's silence
-     * counts from then.
-     */
+    /** When this manager began waiting for each node that has not sent a heartbeat yet. */
     private final Map<NodeId, Instant> missingSince = new ConcurrentHashMap<>();
 
     private final InstantSource clock;
     private final Instant startedAt;
     private volatile boolean receivedGossip;
 
-    /**
-     * Creates a tracker that has received no heartbeats yet.
-     *
-     * @param clock a monotonic clock, so that setting the wall clock cannot mark nodes offline
-     */
+    /** Creates a tracker. The clock must be monotonic, so that setting the time cannot mark nodes offline. */
     public NodePresenceTracker(InstantSource clock) {
         this.clock = clock;
         startedAt = clock.instant();
@@ -196,7 +169,6 @@ public final class NodePresenceTracker {
         recordHeartbeat(node, null, heartbeat);
     }
 
-    /** Records a heartbeat that this manager received from an address. */
     public void recordHeartbeat(NodeId node, @Nullable String from, Heartbeat heartbeat) {
         Instant now = clock.instant();
         LastHeartbeat merged = merge(node, new LastHeartbeat(now, now, null, from, heartbeat.withoutPairs()));
@@ -208,11 +180,7 @@ public final class NodePresenceTracker {
         }
     }
 
-    /**
-     * Records a liveness signal other than a heartbeat. The content of the last heartbeat remains current.
-     *
-     * @param age the time since the node was known to be alive
-     */
+    /** Records that a node was alive {@code age} ago, although it sent no new heartbeat. */
     public void confirmAlive(NodeId node, Duration age) {
         Instant at = clock.instant().minus(age);
         LastHeartbeat renewed = heartbeats.computeIfPresent(
@@ -238,14 +206,14 @@ public final class NodePresenceTracker {
         missingSince.remove(node);
         Heartbeat.ForwardingReport carrying = latest.heartbeat().carrying();
         if (carrying != null) {
-            carrying.devices()
-                    .forEach(report -> deviceSessions.merge(
-                            report.device(), new DeviceSession(node, latest.at(), report), DeviceSession::newer));
+            for (DeviceTunnelReport report : carrying.devices()) {
+                deviceSessions.merge(
+                        report.device(), new DeviceSession(node, latest.at(), report), DeviceSession::newer);
+            }
         }
         return Objects.requireNonNull(heartbeats.merge(node, latest, LastHeartbeat::merged));
     }
 
-    /** Returns a device's latest handshake, or empty if no gateway has reported one. */
     public Optional<DeviceSession> deviceSession(NodeId device) {
         return Optional.ofNullable(deviceSessions.get(device));
     }
@@ -289,7 +257,6 @@ public final class NodePresenceTracker {
         return Duration.between(silentSince(node), clock.instant());
     }
 
-    /** Discards the data of nodes that are no longer members. */
     public void retain(Predicate<NodeId> isMember) {
         heartbeats.keySet().removeIf(node -> !isMember.test(node));
         pendingGossip.keySet().removeIf(node -> !isMember.test(node));
@@ -299,10 +266,7 @@ public final class NodePresenceTracker {
         pairs.retain(isMember);
     }
 
-    /**
-     * Broadcasts the heartbeats received since the last call. A newly started manager also requests the others' full
-     * tables.
-     */
+    /** Broadcasts the heartbeats received since the last call. A new manager also requests the others' tables. */
     public void gossip(ReplicatedLog log) {
         Instant now = clock.instant();
         if (!receivedGossip && Duration.between(startedAt, now).compareTo(OFFLINE_AFTER) < 0) {
@@ -312,15 +276,11 @@ public final class NodePresenceTracker {
         for (NodeId node : List.copyOf(pendingGossip.keySet())) {
             LastHeartbeat last = pendingGossip.remove(node);
             if (last != null) {
-                batch.add(new HeartbeatGossip(
-                        node,
-                        Duration.between(last.at(), now).toMillis(),
-                        Duration.between(last.since(), last.at()).toMillis(),
-                        last.by(),
-                        last.from(),
-                        last.heartbeat()));
+                long ageMillis = Duration.between(last.at(), now).toMillis();
+                long runMillis = Duration.between(last.since(), last.at()).toMillis();
+                batch.add(new HeartbeatGossip(node, ageMillis, runMillis, last.by(), last.from(), last.heartbeat()));
             }
-            if (batch.size() == BATCH_SIZE) {
+            if (batch.size() == HEARTBEATS_PER_DATAGRAM) {
                 log.broadcast(encode(batch));
                 batch.clear();
             }
@@ -339,7 +299,7 @@ public final class NodePresenceTracker {
                 batch.add(
                         new PairGossip(node, Duration.between(reports.at(), now).toMillis(), reports.pairs()));
             }
-            if (batch.size() == PAIRS_BATCH_SIZE) {
+            if (batch.size() == REPORTING_NODES_PER_DATAGRAM) {
                 log.broadcast(encode(new PairsDatagram(batch)));
                 batch.clear();
             }
@@ -353,10 +313,7 @@ public final class NodePresenceTracker {
         return Json.mapper().writeValueAsBytes(batch);
     }
 
-    /**
-     * Merges gossip from another manager. An empty list requests the full table. Malformed datagrams are dropped, since
-     * another follows shortly.
-     */
+    /** Merges heartbeats from another manager, dropping malformed ones. An empty list requests the full table. */
     public void onGossip(String sender, byte[] datagram) {
         if (datagram.length > 0 && datagram[0] == '{') {
             onPairGossip(datagram);

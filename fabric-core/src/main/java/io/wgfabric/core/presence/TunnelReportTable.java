@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,13 +19,10 @@ import org.jspecify.annotations.Nullable;
  * is quadratic in the node count, so nodes are mapped to indexes and each pair takes three integers. Thread-safe.
  */
 final class TunnelReportTable {
-    /**
-     * The maximum number of nodes whose tunnel reports are stored, which limits the table to 27 MB. Further nodes are
-     * ignored.
-     */
+    /** The most nodes whose tunnel reports are stored, which limits the table to 27 MB. */
     static final int MAX_NODES = 1_500;
 
-    /** How many seconds a tunnel's periodic report may be overdue before its last report counts as stale. */
+    /** How many seconds a tunnel's periodic status report may be overdue before the last one is discarded. */
     private static final int STALE_MARGIN_SECONDS = 30;
 
     private static final int NONE = Integer.MIN_VALUE;
@@ -47,7 +45,7 @@ final class TunnelReportTable {
             }
         }
 
-        /** Returns the time before which reports are stale, because the node would have repeated them since. */
+        /** Returns the time before which a node's tunnel reports are outdated, as it would have repeated them. */
         long staleBefore() {
             long pairs = Arrays.stream(reportedAt).filter(at -> at != NONE).count();
             long heartbeats = 1 + pairs / Heartbeat.MAX_PAIRS;
@@ -74,12 +72,7 @@ final class TunnelReportTable {
         this.origin = origin;
     }
 
-    /**
-     * Stores the tunnel reports that a node has sent.
-     *
-     * @param isKnown accepts the nodes that may appear in reports, so that a sender cannot fill the table with
-     *     nonexistent nodes
-     */
+    /** Stores a node's tunnel reports. Unknown peers are ignored, so that a sender cannot fill the table. */
     synchronized void record(NodeId node, Instant at, List<TunnelReport> reports, Predicate<NodeId> isKnown) {
         int index = indexOf(node);
         if (index == NONE) {
@@ -118,18 +111,14 @@ final class TunnelReportTable {
         List<TunnelReport> reports = new ArrayList<>();
         for (int other = 0; other < row.reportedAt.length; other++) {
             NodeId peer = row.reportedAt[other] != NONE && row.reportedAt[other] >= cutoff ? nodes.get(other) : null;
-            NodeId via = peer == null || row.via[other] == NONE ? null : nodes.get(row.via[other]);
             if (peer == null) {
                 continue;
             }
-            reports.add(
-                    via != null
-                            ? TunnelReport.relayed(peer, via)
-                            : TunnelReport.direct(
-                                    peer,
-                                    row.handshake[other] == NONE ? null : Math.max(0, now - row.handshake[other])));
+            NodeId via = row.via[other] == NONE ? null : nodes.get(row.via[other]);
+            Long ageSeconds = row.handshake[other] == NONE ? null : Math.max(0, now - row.handshake[other]);
+            reports.add(via != null ? TunnelReport.relayed(peer, via) : TunnelReport.direct(peer, ageSeconds));
         }
-        reports.sort((first, other) -> first.other().compareTo(other.other()));
+        reports.sort(Comparator.comparing(TunnelReport::other));
         return reports;
     }
 

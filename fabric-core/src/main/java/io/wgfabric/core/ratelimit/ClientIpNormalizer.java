@@ -5,11 +5,8 @@ public final class ClientIpNormalizer {
     private ClientIpNormalizer() {}
 
     /**
-     * Returns an IPv4 address unchanged, or the /64 prefix of an IPv6 address. A host controls an entire /64 (RFC 4291
-     * section 2.5.4), so it must count as one source.
-     *
-     * @param address the remote address of a connection; a string that is not an IP address is treated as a source of
-     *     its own
+     * Returns the /64 prefix of an IPv6 address, or any other address unchanged. A host controls an entire /64 (RFC
+     * 4291 section 2.5.4), so it must count as one source.
      */
     public static String normalize(String address) {
         String unbracketed =

@@ -9,10 +9,7 @@ import java.util.function.LongSupplier;
  * or the ID of an authenticated one. Thread-safe.
  */
 public final class RateLimiter {
-    /**
-     * The maximum number of tracked sources. The least recently used one is evicted and later starts with a full
-     * bucket.
-     */
+    /** The most clients to track. The least recently seen one is evicted and later starts with a full bucket. */
     private static final int MAX_SOURCES = 10_000;
 
     private static final class Bucket {
@@ -32,13 +29,7 @@ public final class RateLimiter {
         }
     };
 
-    /**
-     * Creates a rate limiter with the given burst size and sustained rate for each source.
-     *
-     * @param nanoTime a monotonic clock such as {@link System#nanoTime}
-     * @param burst the number of requests that a source may send at once
-     * @param perSecond the sustained number of requests per second
-     */
+    /** Creates a limiter that allows each client {@code burst} requests at once and {@code perSecond} on average. */
     public RateLimiter(LongSupplier nanoTime, int burst, double perSecond) {
         this.nanoTime = nanoTime;
         this.burst = burst;

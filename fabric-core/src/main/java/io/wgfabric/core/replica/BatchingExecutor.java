@@ -13,20 +13,12 @@ final class BatchingExecutor implements Executor {
     private final Executor workers;
     private List<Runnable> pending = new ArrayList<>();
 
-    /**
-     * Creates an executor that runs its batches on the given executor.
-     *
-     * @param workers an executor that starts tasks in submission order
-     */
+    /** Creates an executor that runs its batches on {@code workers}, which must start tasks in submission order. */
     BatchingExecutor(Executor workers) {
         this.workers = workers;
     }
 
-    /**
-     * Adds a task to the next batch.
-     *
-     * @param task must not throw
-     */
+    /** Adds a task, which must not throw, to the next batch. */
     @Override
     public void execute(Runnable task) {
         boolean first;

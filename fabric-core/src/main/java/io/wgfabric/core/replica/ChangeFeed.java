@@ -16,16 +16,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/**
- * Derives change events from the audit log. That log is already replicated and numbered, so no separate history is
- * stored.
- */
+/** Derives change events from the audit log, which is already replicated and numbered. */
 final class ChangeFeed {
     private static final int MAX_ENTRIES = 1_000;
 
     private ChangeFeed() {}
 
-    /** Returns the changes after a cursor, or empty if the state has none yet. */
+    /** Returns the change events after a position in the audit log, or empty if there are none yet. */
     static Optional<EventBatch> after(FabricState state, Cursor cursor) {
         FabricView view = new StateView(state);
         AuditChain chain = state.audit();
@@ -64,10 +61,7 @@ final class ChangeFeed {
                 : Stream.of(joined);
     }
 
-    /**
-     * Returns the events for the devices that one import added. An import has one audit entry for all its devices, so
-     * they are identified by their join time.
-     */
+    /** Returns a join event for each imported device. They share one audit entry, so they are found by join time. */
     private static Stream<Event> importEvents(AuditEntry entry, FabricView view) {
         return Stream.concat(view.nodes().stream(), view.removedNodes().stream().map(RemovedNode::node))
                 .filter(node -> node.isDevice() && node.joined().equals(entry.time()))

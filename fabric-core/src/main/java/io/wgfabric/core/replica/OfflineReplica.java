@@ -20,7 +20,6 @@ public final class OfflineReplica implements Replica {
         return viewOf(state);
     }
 
-    /** Decodes a log entry and applies it to a state. */
     static FabricStateMachine.ApplyResult applyCommand(FabricState before, byte[] command) {
         CommandEnvelope envelope = StateCodec.decodeEnvelope(command);
         return FabricStateMachine.apply(before, envelope, StateCodec.fingerprint(envelope));

@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  * {@link FabricState} and notifies watchers. Thread-safe.
  */
 public final class ReplicatedFabric implements Fabric {
-    /** The timeout for commands and linearizable reads, after which the outcome is unknown. */
+    /** The timeout for commands and linearizable reads. A command that times out may still take effect. */
     public static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Logger LOGGER = System.getLogger(ReplicatedFabric.class.getName());
@@ -74,10 +74,7 @@ public final class ReplicatedFabric implements Fabric {
     private final Set<Runnable> changeWaiters = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean notifying = new AtomicBoolean();
-    /**
-     * The state size from which managers compare digests only at checkpoints instead of at every revision. The size is
-     * the combined number of nodes, tokens and stored outcomes.
-     */
+    /** The number of nodes, tokens and stored results from which replicas are compared only at checkpoints. */
     private static final int LARGE_STATE_THRESHOLD = 5_000;
 
     private static final int CHECKPOINT_INTERVAL = 1_000;
@@ -135,15 +132,11 @@ public final class ReplicatedFabric implements Fabric {
         return fabric;
     }
 
-    /** Returns the clock that provides the cluster time. */
     public ClusterClock clock() {
         return clock;
     }
 
-    /**
-     * Returns the time at which a command would be evaluated now: the cluster time, but never earlier than the state's
-     * time.
-     */
+    /** Returns the time at which a command would be evaluated now. It is never before the previous command's time. */
     public Instant time() {
         Instant stateTime = state.time();
         return clock.clusterTime().filter(stateTime::isBefore).orElse(stateTime);
@@ -172,7 +165,6 @@ public final class ReplicatedFabric implements Fabric {
         return log;
     }
 
-    /** Returns the error that halted this replica, or null while it is running. */
     public @Nullable Throwable haltCause() {
         return haltCause;
     }
@@ -202,16 +194,18 @@ public final class ReplicatedFabric implements Fabric {
                 .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(failure -> {
                     LOGGER.log(Level.WARNING, "Application authorizer failed or timed out", failure);
-                    throw new ReplicatedLogException(
-                            ReplicatedLogException.Outcome.NOT_APPLIED,
-                            "application authorizer failed or timed out",
-                            failure);
+                    throw notApplied("application authorizer failed or timed out", failure);
                 })
-                .thenCompose(allowed -> allowed
-                        ? propose(actor, request, command, appendExecutor)
-                        : CompletableFuture.completedFuture(new Outcome.Rejected(
-                                state.revision(),
-                                new Rejection(Reason.NOT_ALLOWED, "denied by the application's authorizer"))));
+                .thenCompose(allowed -> allowed ? propose(actor, request, command, appendExecutor) : denied());
+    }
+
+    private CompletionStage<Outcome> denied() {
+        Rejection rejection = new Rejection(Reason.NOT_ALLOWED, "denied by the application's authorizer");
+        return CompletableFuture.completedFuture(new Outcome.Rejected(state.revision(), rejection));
+    }
+
+    private static ReplicatedLogException notApplied(String message, Throwable cause) {
+        return new ReplicatedLogException(ReplicatedLogException.Outcome.NOT_APPLIED, message, cause);
     }
 
     /** Sets the authorizer that this process consults before it proposes a command. */
@@ -219,10 +213,7 @@ public final class ReplicatedFabric implements Fabric {
         authorizer = newAuthorizer;
     }
 
-    /**
-     * Returns the executor for cryptography and encoding, which must stay off caller and log threads. Tasks must not
-     * block.
-     */
+    /** Returns the executor that keeps cryptography and encoding off caller and log threads. Tasks must not block. */
     public Executor workers() {
         return workers;
     }
@@ -234,8 +225,7 @@ public final class ReplicatedFabric implements Fabric {
             // Dry-run the command: one that throws would halt every replica once committed.
             var unused = OfflineReplica.applyCommand(state, bytes);
         } catch (RuntimeException e) {
-            return CompletableFuture.failedFuture(new ReplicatedLogException(
-                    ReplicatedLogException.Outcome.NOT_APPLIED, "cannot evaluate the command: " + e.getMessage(), e));
+            return CompletableFuture.failedFuture(notApplied("cannot evaluate the command: " + e.getMessage(), e));
         }
         return CompletableFuture.completedFuture(bytes)
                 .thenComposeAsync(entry -> log.append(entry, TIMEOUT), appendExecutor)
@@ -245,15 +235,12 @@ public final class ReplicatedFabric implements Fabric {
     private byte[] encode(Actor actor, RequestId request, Command command) {
         boolean useClusterTime = hasFeatureLevel(FeatureLevels.CLUSTER_TIME);
         Instant time = useClusterTime ? clock.clusterTime().orElse(CommandEnvelope.UNKNOWN_TIME) : clock.instant();
-        return StateCodec.encode(new CommandEnvelope(
-                time.truncatedTo(ChronoUnit.MILLIS),
-                actor,
-                request,
-                command,
-                useClusterTime ? clock.uptime() : null,
-                hasFeatureLevel(FeatureLevels.PRIVILEGE_SEPARATION)
-                        ? log.status().self()
-                        : null));
+        Instant uptime = useClusterTime ? clock.uptime() : null;
+        String manager = hasFeatureLevel(FeatureLevels.PRIVILEGE_SEPARATION)
+                ? log.status().self()
+                : null;
+        return StateCodec.encode(
+                new CommandEnvelope(time.truncatedTo(ChronoUnit.MILLIS), actor, request, command, uptime, manager));
     }
 
     /**
@@ -265,11 +252,11 @@ public final class ReplicatedFabric implements Fabric {
      */
     public Optional<FabricView> digestView() {
         FabricState current = state;
-        boolean small = current.nodes().size()
-                        + current.tokens().size()
-                        + current.requests().outcomes().size()
-                < LARGE_STATE_THRESHOLD;
-        return Optional.ofNullable(small ? current : checkpoint).map(StateView::new);
+        int size = current.nodes().size()
+                + current.tokens().size()
+                + current.requests().outcomes().size();
+        return Optional.ofNullable(size < LARGE_STATE_THRESHOLD ? current : checkpoint)
+                .map(StateView::new);
     }
 
     private boolean hasFeatureLevel(int level) {
@@ -285,11 +272,9 @@ public final class ReplicatedFabric implements Fabric {
     }
 
     /**
-     * Builds and submits a command that contains random data, unless the request already has an outcome. Such a command
-     * differs on every attempt. A retry still returns the original outcome, as with {@link #submit}; the caller must
-     * check its events to confirm that it came from the same kind of command.
-     *
-     * @param commandFactory builds the command from the latest view, unless the request already has an outcome
+     * Builds a command from the latest state and submits it, unless this request ID was already handled. Use this for
+     * commands with random data, which differ on every attempt. A retry returns the original outcome, so the caller
+     * must check its events to confirm that it came from the same kind of command.
      */
     public CompletionStage<Outcome> submitOnce(
             Actor actor, RequestId request, Function<FabricView, Command> commandFactory) {
@@ -331,7 +316,7 @@ public final class ReplicatedFabric implements Fabric {
         return log.barrier(TIMEOUT).thenApply(ignored -> view());
     }
 
-    /** Returns the full state behind {@link #freshView}, for example for a backup. */
+    /** Returns the complete cluster state after a quorum has confirmed that it is current, e.g. for a backup. */
     public CompletionStage<FabricState> freshState() {
         return log.barrier(TIMEOUT).thenApply(ignored -> state);
     }
@@ -379,11 +364,9 @@ public final class ReplicatedFabric implements Fabric {
                     try {
                         watcher.accept(view);
                     } catch (RuntimeException e) {
-                        LOGGER.log(
-                                Level.WARNING,
-                                "A listener for cluster state changes threw an exception;"
-                                        + " the other listeners are still notified",
-                                e);
+                        String message = "A listener for cluster state changes threw an exception;"
+                                + " the other listeners are still notified";
+                        LOGGER.log(Level.WARNING, message, e);
                     }
                 }
             });
@@ -422,10 +405,7 @@ public final class ReplicatedFabric implements Fabric {
             install(StateCodec.decodeState(snapshot));
         }
 
-        /**
-         * Replaces this replica's current state with a new one. Halts if its feature level is unsupported, before an
-         * unknown command can arrive.
-         */
+        /** Replaces the current state. Halts if it needs newer software, before an unknown command can arrive. */
         private void install(FabricState newState) {
             Cluster cluster = newState.cluster();
             if (cluster != null && cluster.level() > supportedLevel) {

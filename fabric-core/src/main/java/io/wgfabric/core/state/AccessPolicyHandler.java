@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command.SetPolicy;
 import io.wgfabric.api.Event;
@@ -19,15 +22,11 @@ final class AccessPolicyHandler {
     private AccessPolicyHandler() {}
 
     static CommandHandlerResult set(StateTransaction tx, SetPolicy command) {
-        Cluster cluster = tx.cluster;
-        if (cluster == null) {
-            throw new IllegalStateException(
-                    "cluster is not bootstrapped; the permission check should have rejected this command");
-        }
+        Cluster cluster = tx.requireCluster();
         AccessPolicy policy = command.policy();
         Optional<Message> error = policy == null ? Optional.empty() : policy.validationError();
         if (error.isPresent()) {
-            return CommandHandlerResult.rejected(SUBJECT, Reason.INVALID, error.get());
+            return rejected(SUBJECT, Reason.INVALID, error.get());
         }
         List<PolicyVersion> versions = new ArrayList<>(cluster.policyVersions());
         int number = versions.isEmpty() ? 1 : versions.get(versions.size() - 1).number() + 1;
@@ -37,12 +36,9 @@ final class AccessPolicyHandler {
         }
         tx.cluster = cluster.withPolicies(List.copyOf(versions));
         tx.events.add(new Event.PolicySet(number));
-        return CommandHandlerResult.accepted(
-                SUBJECT,
-                "version %s, %s",
-                number,
-                policy == null
-                        ? Message.of("no policy: all traffic is allowed")
-                        : policy.rules().size() + " rules");
+        Object summary = policy == null
+                ? Message.of("no policy: all traffic is allowed")
+                : policy.rules().size() + " rules";
+        return accepted(SUBJECT, "version %s, %s", number, summary);
     }
 }

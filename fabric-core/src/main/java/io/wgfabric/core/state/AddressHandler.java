@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command.AddPool;
 import io.wgfabric.api.Command.ReleaseAddress;
@@ -22,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that add address pools and reserve or release addresses. */
 final class AddressHandler {
-    /** The prefix length of the largest allowed IPv4 pool. */
     private static final int MIN_PREFIX_LENGTH_V4 = 8;
 
     /** The prefix length of the smallest IPv4 pool that fits a manager and a peer. */
@@ -44,40 +46,28 @@ final class AddressHandler {
     private AddressHandler() {}
 
     static CommandHandlerResult addPool(StateTransaction tx, AddPool command) {
-        Cluster cluster = tx.cluster;
-        if (cluster == null) {
-            throw new IllegalStateException(
-                    "cluster is not bootstrapped; the permission check should have rejected this command");
-        }
+        Cluster cluster = tx.requireCluster();
         List<Prefix> pools = new ArrayList<>(cluster.pools());
         pools.add(command.pool());
         if (pools.size() > Limits.MAX_POOLS) {
-            return CommandHandlerResult.rejected(
-                    command.pool(),
-                    Reason.LIMIT_REACHED,
-                    "the cluster has reached its limit of %s address pools",
-                    Limits.MAX_POOLS);
+            String template = "the cluster has reached its limit of %s address pools";
+            return rejected(command.pool(), Reason.LIMIT_REACHED, template, Limits.MAX_POOLS);
         }
         Message error = validatePools(pools);
         if (error != null) {
-            return CommandHandlerResult.rejected(command.pool(), Reason.INVALID, error);
+            return rejected(command.pool(), Reason.INVALID, error);
         }
         Prefix overlappingRoute = RoutingHandler.findOverlappingRoute(tx, command.pool());
         if (overlappingRoute != null) {
-            return CommandHandlerResult.rejected(
-                    command.pool(),
-                    Reason.ADDRESS_TAKEN,
-                    "%s overlaps the approved subnet route %s",
-                    command.pool(),
-                    overlappingRoute);
+            String template = "%s overlaps the approved subnet route %s";
+            return rejected(command.pool(), Reason.ADDRESS_TAKEN, template, command.pool(), overlappingRoute);
         }
         tx.cluster = cluster.withPools(List.copyOf(pools));
         tx.addresses = tx.addresses.withPool(command.pool());
         tx.events.add(new Event.PoolAdded(command.pool()));
-        return CommandHandlerResult.accepted(command.pool(), "the cluster has %s pools", pools.size());
+        return accepted(command.pool(), "the cluster has %s pools", pools.size());
     }
 
-    /** Returns an error message if the pools are invalid, otherwise null. */
     static @Nullable Message validatePools(List<Prefix> pools) {
         if (pools.isEmpty() || pools.size() > Limits.MAX_POOLS) {
             return Message.of("a cluster has 1 to %s address pools", Limits.MAX_POOLS);
@@ -118,16 +108,12 @@ final class AddressHandler {
         AddressAllocator allocator = tx.addresses;
         Message error = allocator.checkAllocatable(address);
         if (error != null) {
-            return CommandHandlerResult.rejected(address, Reason.INVALID, error);
+            return rejected(address, Reason.INVALID, error);
         }
         NodeName owner = allocator.reserved().get(address);
         if (owner != null && !owner.equals(name)) {
-            return addressTaken(
-                    address,
-                    "address %s is reserved for node %s; release it first with 'fabric ipam release %s'",
-                    address,
-                    owner,
-                    address);
+            String template = "address %s is reserved for node %s; release it first with 'fabric ipam release %s'";
+            return addressTaken(address, template, address, owner, address);
         }
         NodeId holder = allocator.leases().get(address);
         if (holder != null && !holder.equals(tx.ownerOf(name))) {
@@ -139,28 +125,21 @@ final class AddressHandler {
         }
         Address existing = allocator.reservedFor(name, address.isV4());
         if (existing != null && !existing.equals(address)) {
-            return CommandHandlerResult.rejected(
-                    address,
-                    Reason.ADDRESS_TAKEN,
-                    "address %s is already reserved for node %s; release it first with 'fabric ipam release %s'",
-                    existing,
-                    name,
-                    existing);
+            String template =
+                    "address %s is already reserved for node %s; release it first with 'fabric ipam release %s'";
+            return rejected(address, Reason.ADDRESS_TAKEN, template, existing, name, existing);
         }
         if (owner == null && allocator.reserved().size() >= Limits.MAX_RESERVATIONS) {
-            return CommandHandlerResult.rejected(
-                    address,
-                    Reason.LIMIT_REACHED,
-                    "the cluster has reached its limit of %s reserved addresses",
-                    Limits.MAX_RESERVATIONS);
+            String template = "the cluster has reached its limit of %s reserved addresses";
+            return rejected(address, Reason.LIMIT_REACHED, template, Limits.MAX_RESERVATIONS);
         }
         tx.addresses = allocator.reserve(address, name, tx.time);
         tx.events.add(new Event.AddressReserved(address, name));
-        return CommandHandlerResult.accepted(address, "for node %s", name);
+        return accepted(address, "for node %s", name);
     }
 
     private static CommandHandlerResult addressTaken(Address address, String template, Object... arguments) {
-        return CommandHandlerResult.rejected(address, Reason.ADDRESS_TAKEN, template, arguments);
+        return rejected(address, Reason.ADDRESS_TAKEN, template, arguments);
     }
 
     private static Object nameOf(StateTransaction tx, NodeId holder) {
@@ -173,7 +152,7 @@ final class AddressHandler {
         AddressAllocator allocator = tx.addresses;
         Message error = allocator.checkAllocatable(address);
         if (error != null) {
-            return CommandHandlerResult.rejected(address, Reason.INVALID, error);
+            return rejected(address, Reason.INVALID, error);
         }
         NodeName owner = allocator.reserved().get(address);
         if (GatewaySettings.RESERVED_NAME.equals(owner) && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
@@ -183,7 +162,7 @@ final class AddressHandler {
         if (owner != null) {
             tx.addresses = allocator.unreserve(address);
             tx.events.add(new Event.AddressReleased(address));
-            return CommandHandlerResult.accepted(address, "it was reserved for node %s", owner);
+            return accepted(address, "it was reserved for node %s", owner);
         }
         NodeId holder = allocator.leases().get(address);
         if (holder != null) {
@@ -197,14 +176,11 @@ final class AddressHandler {
         }
         AddressAllocator.AddressHold coolDown = allocator.activeHold(address, tx.time);
         if (coolDown == null) {
-            return CommandHandlerResult.rejected(
-                    address,
-                    Reason.ADDRESS_UNKNOWN,
-                    "address %s is neither reserved nor in cool-down; see 'fabric ipam list'",
-                    address);
+            String template = "address %s is neither reserved nor in cool-down; see 'fabric ipam list'";
+            return rejected(address, Reason.ADDRESS_UNKNOWN, template, address);
         }
         tx.addresses = allocator.endCoolDown(address);
         tx.events.add(new Event.AddressReleased(address));
-        return CommandHandlerResult.accepted(address, "skipped the cool-down until %s", coolDown.until());
+        return accepted(address, "skipped the cool-down until %s", coolDown.until());
     }
 }

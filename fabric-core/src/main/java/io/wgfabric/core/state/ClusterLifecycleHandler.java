@@ -1,10 +1,14 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.Message;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
@@ -21,55 +25,37 @@ final class ClusterLifecycleHandler {
 
     static CommandHandlerResult bootstrap(StateTransaction tx, BootstrapCluster command) {
         if (tx.cluster != null) {
-            return CommandHandlerResult.rejected(
-                    command.cluster(),
-                    Reason.ALREADY_BOOTSTRAPPED,
-                    "cluster %s is already initialized; start it with 'fabric server run'",
-                    tx.cluster.id());
+            String template = "cluster %s is already initialized; start it with 'fabric server run'";
+            return rejected(command.cluster(), Reason.ALREADY_BOOTSTRAPPED, template, tx.cluster.id());
         }
         Message error = AddressHandler.validatePools(command.pools());
         if (error != null) {
-            return CommandHandlerResult.rejected(command.cluster(), Reason.INVALID, error);
+            return rejected(command.cluster(), Reason.INVALID, error);
         }
+        List<Prefix> pools = List.copyOf(command.pools());
         tx.cluster = new Cluster(
-                command.cluster(),
-                FIRST_EPOCH,
-                FeatureLevels.INITIAL,
-                List.copyOf(command.pools()),
-                command.caCertificate(),
-                tx.time);
+                command.cluster(), FIRST_EPOCH, FeatureLevels.INITIAL, pools, command.caCertificate(), tx.time);
         tx.secrets = TreePMap.from(command.secrets());
         tx.publicKeys = TreePMap.from(command.publicKeys());
         tx.operators = tx.operators.plus(command.admin().id(), command.admin());
         tx.addresses = AddressAllocator.of(command.pools());
         tx.events.add(new Event.ClusterBootstrapped(command.cluster()));
-        return CommandHandlerResult.accepted(command.cluster(), "pools %s", command.pools());
+        return accepted(command.cluster(), "pools %s", command.pools());
     }
 
     static CommandHandlerResult recover(StateTransaction tx, RecoverCluster command) {
-        Cluster cluster = tx.cluster;
-        if (cluster == null) {
-            throw new IllegalStateException(
-                    "cluster is not bootstrapped; the permission check should have rejected this command");
-        }
+        Cluster cluster = tx.requireCluster();
         if (command.epoch() != cluster.epoch() + 1) {
-            return CommandHandlerResult.rejected(
-                    command.survivor(),
-                    Reason.INVALID,
-                    "cannot advance the cluster from epoch %s to epoch %s",
-                    cluster.epoch(),
-                    command.epoch());
+            String template = "cannot advance the cluster from epoch %s to epoch %s";
+            return rejected(command.survivor(), Reason.INVALID, template, cluster.epoch(), command.epoch());
         }
         if (command.reason().length() > Limits.MAX_REASON_LENGTH) {
             return NodeHandler.reasonTooLong(command.survivor());
         }
         Node survivor = tx.nodes().get(command.survivor());
         if (survivor != null && !(survivor.isManager() && survivor.isActive())) {
-            return CommandHandlerResult.rejected(
-                    survivor.id(),
-                    Reason.NODE_WRONG_STATE,
-                    "node %s is not an active manager; run the recovery on an active manager",
-                    survivor.name());
+            String template = "node %s is not an active manager; run the recovery on an active manager";
+            return rejected(survivor.id(), Reason.NODE_WRONG_STATE, template, survivor.name());
         }
         List<String> removedManagers = new ArrayList<>();
         for (Node node : tx.nodes().values()) {
@@ -82,11 +68,8 @@ final class ClusterLifecycleHandler {
         PresharedKeyHandler.deleteUnusedSecrets(tx);
         tx.cluster = cluster.withEpoch(command.epoch());
         tx.events.add(new Event.ClusterRecovered(command.epoch()));
-        return CommandHandlerResult.accepted(
-                command.survivor(),
-                "epoch %s, removed managers %s: %s",
-                command.epoch(),
-                removedManagers.isEmpty() ? "none" : String.join(", ", removedManagers),
-                command.reason());
+        String removed = removedManagers.isEmpty() ? "none" : String.join(", ", removedManagers);
+        return accepted(
+                command.survivor(), "epoch %s, removed managers %s: %s", command.epoch(), removed, command.reason());
     }
 }

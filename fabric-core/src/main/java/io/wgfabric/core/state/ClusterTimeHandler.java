@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
@@ -7,12 +10,15 @@ import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.Message;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.api.security.Token;
 import io.wgfabric.core.state.model.AddressAllocator;
+import io.wgfabric.core.state.model.AddressAllocator.AddressHold;
+import io.wgfabric.core.state.model.AddressAllocator.AddressPool;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import io.wgfabric.core.state.model.TombstoneTable;
 import java.time.Instant;
@@ -21,10 +27,7 @@ import java.util.List;
 import java.util.Map;
 import org.pcollections.TreePMap;
 
-/**
- * Handles the command that resets the replicated state's time after a wrong clock has advanced it. Runs in O(n) in the
- * number of timestamped objects.
- */
+/** Handles the command that turns the cluster's time back after a wrong clock advanced it. Scans the whole state. */
 final class ClusterTimeHandler {
     private static final String SUBJECT = "time";
 
@@ -32,10 +35,8 @@ final class ClusterTimeHandler {
 
     static CommandHandlerResult set(StateTransaction tx, CommandEnvelope envelope) {
         if (envelope.running() == null || envelope.time().equals(CommandEnvelope.UNKNOWN_TIME)) {
-            return CommandHandlerResult.rejected(
-                    SUBJECT,
-                    Reason.INVALID,
-                    "this manager has not yet compared its clock with a majority of managers; retry shortly");
+            String message = "this manager has not yet compared its clock with a majority of managers; retry shortly";
+            return rejected(SUBJECT, Reason.INVALID, message);
         }
         Instant before = tx.time;
         Instant now = envelope.time();
@@ -46,14 +47,10 @@ final class ClusterTimeHandler {
             clampOtherTimes(tx, now);
         }
         tx.events.add(new Event.TimeSet(before, now, List.copyOf(releasedEarly)));
-        return CommandHandlerResult.accepted(
-                SUBJECT,
-                "from %s to %s%s",
-                before,
-                now,
-                releasedEarly.isEmpty()
-                        ? ""
-                        : Message.of("; nodes released from quarantine too early: %s", releasedEarly));
+        Object note = releasedEarly.isEmpty()
+                ? ""
+                : Message.of("; nodes released from quarantine too early: %s", releasedEarly);
+        return accepted(SUBJECT, "from %s to %s%s", before, now, note);
     }
 
     private static void clampNodeTimes(StateTransaction tx, Instant now, List<NodeId> releasedEarly) {
@@ -72,18 +69,12 @@ final class ClusterTimeHandler {
             tx.tokens = tx.tokens.plus(token.id(), token.clampTimesTo(now));
         }
         AddressAllocator allocator = tx.addresses;
-        TreePMap<Address, AddressAllocator.AddressHold> holds = allocator.holds();
-        for (Map.Entry<Address, AddressAllocator.AddressHold> entry :
-                allocator.holds().entrySet()) {
+        TreePMap<Address, AddressHold> holds = allocator.holds();
+        for (Map.Entry<Address, AddressHold> entry : allocator.holds().entrySet()) {
             holds = holds.plus(entry.getKey(), clampHold(tx, entry.getValue(), now));
         }
-        tx.addresses = AddressAllocator.restore(
-                allocator.pools().stream()
-                        .map(AddressAllocator.AddressPool::prefix)
-                        .toList(),
-                allocator.leases(),
-                holds,
-                allocator.reserved());
+        List<Prefix> pools = allocator.pools().stream().map(AddressPool::prefix).toList();
+        tx.addresses = AddressAllocator.restore(pools, allocator.leases(), holds, allocator.reserved());
         for (Map.Entry<SigningKeyType, SigningKeyGenerations> entry : tx.signing.entrySet()) {
             SigningKeyGenerations generations = entry.getValue();
             if (generations.since().isAfter(now)) {
@@ -103,14 +94,10 @@ final class ClusterTimeHandler {
         }
     }
 
-    /**
-     * Shortens an address hold (a temporary block on allocation) that a wrong clock has made too long. Its expiry is
-     * capped at the expiry of its token or, without a token, at one cool-down from now.
-     */
-    private static AddressAllocator.AddressHold clampHold(
-            StateTransaction tx, AddressAllocator.AddressHold hold, Instant now) {
+    /** Blocks an IP address for no longer than its join token is valid or, without one, the usual reuse delay. */
+    private static AddressHold clampHold(StateTransaction tx, AddressHold hold, Instant now) {
         Token token = hold.token() == null ? null : tx.tokens.get(hold.token());
         Instant latest = token == null ? now.plus(Limits.ADDRESS_COOL_DOWN) : token.expires();
-        return hold.until().isAfter(latest) ? new AddressAllocator.AddressHold(latest, hold.token()) : hold;
+        return hold.until().isAfter(latest) ? new AddressHold(latest, hold.token()) : hold;
     }
 }

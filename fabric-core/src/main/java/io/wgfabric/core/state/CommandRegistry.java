@@ -7,6 +7,29 @@ import static io.wgfabric.core.state.PermissionChecker.PermissionRequirement.sel
 import static io.wgfabric.core.state.PermissionChecker.PermissionRequirement.system;
 
 import io.wgfabric.api.Command;
+import io.wgfabric.api.Command.AddPool;
+import io.wgfabric.api.Command.ApproveNode;
+import io.wgfabric.api.Command.ApproveRoutes;
+import io.wgfabric.api.Command.ChangeDns;
+import io.wgfabric.api.Command.CreateOperator;
+import io.wgfabric.api.Command.QuarantineNode;
+import io.wgfabric.api.Command.ReleaseAddress;
+import io.wgfabric.api.Command.ReleaseNode;
+import io.wgfabric.api.Command.RemoveNode;
+import io.wgfabric.api.Command.RenameNode;
+import io.wgfabric.api.Command.RenewNode;
+import io.wgfabric.api.Command.ReserveAddress;
+import io.wgfabric.api.Command.RetireSigningKey;
+import io.wgfabric.api.Command.RevokeOperator;
+import io.wgfabric.api.Command.RevokeToken;
+import io.wgfabric.api.Command.RotateNodeKey;
+import io.wgfabric.api.Command.SetHub;
+import io.wgfabric.api.Command.SetIdentityProvider;
+import io.wgfabric.api.Command.SetMeshPolicy;
+import io.wgfabric.api.Command.SetPolicy;
+import io.wgfabric.api.Command.SetTime;
+import io.wgfabric.api.Command.SetUpstream;
+import io.wgfabric.api.Command.TagNode;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Role;
@@ -14,6 +37,27 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Authorizer;
 import io.wgfabric.api.security.Operator;
+import io.wgfabric.core.state.InternalCommand.AddDevice;
+import io.wgfabric.core.state.InternalCommand.AddTenant;
+import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
+import io.wgfabric.core.state.InternalCommand.BootstrapCluster;
+import io.wgfabric.core.state.InternalCommand.BypassHub;
+import io.wgfabric.core.state.InternalCommand.CreateToken;
+import io.wgfabric.core.state.InternalCommand.EndQuarantine;
+import io.wgfabric.core.state.InternalCommand.JoinNode;
+import io.wgfabric.core.state.InternalCommand.MoveDevices;
+import io.wgfabric.core.state.InternalCommand.OfferRoutes;
+import io.wgfabric.core.state.InternalCommand.PublishKey;
+import io.wgfabric.core.state.InternalCommand.RaiseLevel;
+import io.wgfabric.core.state.InternalCommand.RecordRefusal;
+import io.wgfabric.core.state.InternalCommand.RecoverCluster;
+import io.wgfabric.core.state.InternalCommand.RotateSealingKey;
+import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
+import io.wgfabric.core.state.InternalCommand.SetGateways;
+import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
+import io.wgfabric.core.state.InternalCommand.UpdateNode;
+import io.wgfabric.core.state.InternalCommand.UseRouter;
+import io.wgfabric.core.state.InternalCommand.UseSigningKey;
 import io.wgfabric.core.state.PermissionChecker.PermissionRequirement;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import java.util.List;
@@ -37,206 +81,131 @@ public final class CommandRegistry {
             define(
                     "bootstrap-cluster/1",
                     1,
-                    InternalCommand.BootstrapCluster.class,
+                    BootstrapCluster.class,
                     c -> system(c.cluster()),
                     ClusterLifecycleHandler::bootstrap),
-            define(
-                    "create-token/1",
-                    1,
-                    InternalCommand.CreateToken.class,
-                    c -> operators(c.token()),
-                    TokenHandler::create),
-            define("revoke-token/1", 1, Command.RevokeToken.class, c -> operators(c.token()), TokenHandler::revoke),
+            define("create-token/1", 1, CreateToken.class, c -> operators(c.token()), TokenHandler::create),
+            define("revoke-token/1", 1, RevokeToken.class, c -> operators(c.token()), TokenHandler::revoke),
             define(
                     "join-node/1",
                     1,
-                    InternalCommand.JoinNode.class,
+                    JoinNode.class,
                     c -> new PermissionRequirement(c.node(), null, false, true),
                     (tx, envelope, c) -> JoinHandler.join(tx, envelope.actor(), c)),
-            define("update-node/1", 1, InternalCommand.UpdateNode.class, c -> self(c.node()), NodeHandler::update),
-            define("remove-node/1", 1, Command.RemoveNode.class, c -> operatorsOrSelf(c.node()), NodeHandler::remove),
+            define("update-node/1", 1, UpdateNode.class, c -> self(c.node()), NodeHandler::update),
+            define("remove-node/1", 1, RemoveNode.class, c -> operatorsOrSelf(c.node()), NodeHandler::remove),
             define(
                     "quarantine-node/1",
                     1,
-                    Command.QuarantineNode.class,
+                    QuarantineNode.class,
                     c -> operators(c.node()),
                     QuarantineHandler::quarantine),
-            define(
-                    "release-node/1",
-                    1,
-                    Command.ReleaseNode.class,
-                    c -> operators(c.node()),
-                    QuarantineHandler::release),
+            define("release-node/1", 1, ReleaseNode.class, c -> operators(c.node()), QuarantineHandler::release),
             define(
                     "rotate-node-key/1",
                     1,
-                    Command.RotateNodeKey.class,
+                    RotateNodeKey.class,
                     c -> operatorsOrSelf(c.node()),
                     KeyRotationHandler::rotate),
-            define(
-                    "publish-key/1",
-                    1,
-                    InternalCommand.PublishKey.class,
-                    c -> self(c.node()),
-                    KeyRotationHandler::publish),
-            define(
-                    "advance-rotation/1",
-                    1,
-                    InternalCommand.AdvanceRotation.class,
-                    c -> system(c.node()),
-                    KeyRotationHandler::advance),
+            define("publish-key/1", 1, PublishKey.class, c -> self(c.node()), KeyRotationHandler::publish),
+            define("advance-rotation/1", 1, AdvanceRotation.class, c -> system(c.node()), KeyRotationHandler::advance),
             define(
                     "record-refusal/1",
                     1,
-                    InternalCommand.RecordRefusal.class,
+                    RecordRefusal.class,
                     c -> system(c.subject()),
                     PermissionChecker::recordRejection),
-            define(
-                    "raise-level/1",
-                    1,
-                    InternalCommand.RaiseLevel.class,
-                    c -> system("level " + c.level()),
-                    FeatureLevelHandler::raise),
+            define("raise-level/1", 1, RaiseLevel.class, c -> system("level " + c.level()), FeatureLevelHandler::raise),
             define(
                     "recover-cluster/1",
                     1,
-                    InternalCommand.RecoverCluster.class,
+                    RecoverCluster.class,
                     c -> new PermissionRequirement(
                             c.survivor(), null, false, false, Operator.AccessLevel.OPERATOR, false, true),
                     ClusterLifecycleHandler::recover),
             define(
                     "rotate-sealing-key/1",
                     2,
-                    InternalCommand.RotateSealingKey.class,
+                    RotateSealingKey.class,
                     c -> admins("generation " + c.generation()),
                     SealingKeyHandler::rotate),
-            define("add-pool/1", 2, Command.AddPool.class, c -> admins(c.pool()), AddressHandler::addPool),
-            define(
-                    "reserve-address/1",
-                    2,
-                    Command.ReserveAddress.class,
-                    c -> operators(c.address()),
-                    AddressHandler::reserve),
-            define(
-                    "release-address/1",
-                    2,
-                    Command.ReleaseAddress.class,
-                    c -> operators(c.address()),
-                    AddressHandler::release),
+            define("add-pool/1", 2, AddPool.class, c -> admins(c.pool()), AddressHandler::addPool),
+            define("reserve-address/1", 2, ReserveAddress.class, c -> operators(c.address()), AddressHandler::reserve),
+            define("release-address/1", 2, ReleaseAddress.class, c -> operators(c.address()), AddressHandler::release),
             define(
                     "create-operator/1",
                     2,
-                    Command.CreateOperator.class,
+                    CreateOperator.class,
                     c -> admins(c.operator().id()),
                     OperatorHandler::create),
-            define(
-                    "revoke-operator/1",
-                    2,
-                    Command.RevokeOperator.class,
-                    c -> admins(c.operator()),
-                    OperatorHandler::revoke),
-            define(
-                    "approve-node/1",
-                    2,
-                    Command.ApproveNode.class,
-                    c -> operators(c.node()),
-                    NodeApprovalHandler::approve),
-            define(
-                    "end-quarantine/1",
-                    2,
-                    InternalCommand.EndQuarantine.class,
-                    c -> system(c.node()),
-                    QuarantineHandler::expire),
+            define("revoke-operator/1", 2, RevokeOperator.class, c -> admins(c.operator()), OperatorHandler::revoke),
+            define("approve-node/1", 2, ApproveNode.class, c -> operators(c.node()), NodeApprovalHandler::approve),
+            define("end-quarantine/1", 2, EndQuarantine.class, c -> system(c.node()), QuarantineHandler::expire),
             define(
                     "rotate-signing-key/1",
                     2,
-                    InternalCommand.RotateSigningKey.class,
+                    RotateSigningKey.class,
                     c -> admins(SigningKeyHandler.subject(c.key(), c.generation())),
                     SigningKeyHandler::rotate),
             define(
                     "use-signing-key/1",
                     2,
-                    InternalCommand.UseSigningKey.class,
+                    UseSigningKey.class,
                     c -> system(SigningKeyHandler.subject(c.key(), c.generation())),
                     SigningKeyHandler::activate),
             define(
                     "retire-signing-key/1",
                     2,
-                    Command.RetireSigningKey.class,
+                    RetireSigningKey.class,
                     c -> admins(SigningKeyHandler.subject(c.key(), c.generation())),
                     SigningKeyHandler::retire),
-            define(
-                    "set-mesh-policy/1",
-                    2,
-                    Command.SetMeshPolicy.class,
-                    c -> admins("mesh"),
-                    RoutingHandler::setMeshSettings),
+            define("set-mesh-policy/1", 2, SetMeshPolicy.class, c -> admins("mesh"), RoutingHandler::setMeshSettings),
             define(
                     "set-preshared-keys/1",
                     2,
-                    InternalCommand.SetPresharedKeys.class,
+                    SetPresharedKeys.class,
                     c -> admins("pre-shared keys"),
                     PresharedKeyHandler::set),
-            define("set-hub/1", 2, Command.SetHub.class, c -> operators(c.node()), RoutingHandler::setHub),
-            define(
-                    "offer-routes/1",
-                    2,
-                    InternalCommand.OfferRoutes.class,
-                    c -> self(c.node()),
-                    RoutingHandler::advertise),
-            define(
-                    "approve-routes/1",
-                    2,
-                    Command.ApproveRoutes.class,
-                    c -> operators(c.node()),
-                    RoutingHandler::approve),
+            define("set-hub/1", 2, SetHub.class, c -> operators(c.node()), RoutingHandler::setHub),
+            define("offer-routes/1", 2, OfferRoutes.class, c -> self(c.node()), RoutingHandler::advertise),
+            define("approve-routes/1", 2, ApproveRoutes.class, c -> operators(c.node()), RoutingHandler::approve),
             define(
                     "set-time/1",
                     3,
-                    Command.SetTime.class,
+                    SetTime.class,
                     c -> admins("time"),
                     (tx, envelope, c) -> ClusterTimeHandler.set(tx, envelope)),
-            define("renew-node/1", 5, Command.RenewNode.class, c -> operators(c.node()), NodeHandler::renew),
-            define("rename-node/1", 5, Command.RenameNode.class, c -> operators(c.node()), NodeHandler::rename),
-            define("tag-node/1", 5, Command.TagNode.class, c -> operators(c.node()), NodeHandler::tag),
-            define("set-policy/1", 5, Command.SetPolicy.class, c -> admins("policy"), AccessPolicyHandler::set),
+            define("renew-node/1", 5, RenewNode.class, c -> operators(c.node()), NodeHandler::renew),
+            define("rename-node/1", 5, RenameNode.class, c -> operators(c.node()), NodeHandler::rename),
+            define("tag-node/1", 5, TagNode.class, c -> operators(c.node()), NodeHandler::tag),
+            define("set-policy/1", 5, SetPolicy.class, c -> admins("policy"), AccessPolicyHandler::set),
             define(
                     "change-dns/1",
                     5,
-                    Command.ChangeDns.class,
+                    ChangeDns.class,
                     c -> c.domain() == null ? operators("dns") : admins("dns"),
                     DnsHandler::change),
-            define("set-upstream/1", 6, Command.SetUpstream.class, c -> admins("dns"), DnsHandler::setUpstream),
-            define(
-                    "use-router/1",
-                    7,
-                    InternalCommand.UseRouter.class,
-                    c -> system(c.node()),
-                    RoutingHandler::activateRouter),
+            define("set-upstream/1", 6, SetUpstream.class, c -> admins("dns"), DnsHandler::setUpstream),
+            define("use-router/1", 7, UseRouter.class, c -> system(c.node()), RoutingHandler::activateRouter),
             define(
                     "set-gateways/1",
                     7,
-                    InternalCommand.SetGateways.class,
+                    SetGateways.class,
                     c -> admins("gateways").allowingManagers(),
                     DeviceHandler::setGateways),
             define(
                     "add-device/1",
                     7,
-                    InternalCommand.AddDevice.class,
+                    AddDevice.class,
                     c -> new PermissionRequirement(c.device().id(), null, true, true),
                     DeviceHandler::add),
-            define(
-                    "move-devices/1",
-                    7,
-                    InternalCommand.MoveDevices.class,
-                    c -> system(c.gateway()),
-                    DeviceHandler::move),
-            define("add-tenant/1", 8, InternalCommand.AddTenant.class, c -> admins(c.tag()), TenantHandler::add),
-            define("bypass-hub/1", 8, InternalCommand.BypassHub.class, c -> system(c.node()), RoutingHandler::bypass),
+            define("move-devices/1", 7, MoveDevices.class, c -> system(c.gateway()), DeviceHandler::move),
+            define("add-tenant/1", 8, AddTenant.class, c -> admins(c.tag()), TenantHandler::add),
+            define("bypass-hub/1", 8, BypassHub.class, c -> system(c.node()), RoutingHandler::bypass),
             define(
                     "set-identity-provider/1",
                     9,
-                    Command.SetIdentityProvider.class,
+                    SetIdentityProvider.class,
                     c -> admins("sign-in"),
                     OperatorHandler::setProvider));
 
@@ -257,15 +226,11 @@ public final class CommandRegistry {
                 });
     }
 
-    /**
-     * Applies a command that has passed the permission check. If it rejects the command, its changes to the transaction
-     * are discarded.
-     */
+    /** Applies a command that passed the permission check. The changes of a rejected command are discarded. */
     private interface CommandHandler<C> {
         CommandHandlerResult handle(StateTransaction tx, CommandEnvelope envelope, C command);
     }
 
-    /** A command handler that needs only the command, not its metadata such as submitter and request ID. */
     private interface SimpleCommandHandler<C> {
         CommandHandlerResult handle(StateTransaction tx, C command);
     }
@@ -324,7 +289,7 @@ public final class CommandRegistry {
         boolean byNode = actor.kind() == Actor.Kind.PEER || actor.kind() == Actor.Kind.MANAGER;
         if (actor.kind() == Actor.Kind.SYSTEM
                 || (byNode && subject.toString().equals(actor.id()))
-                || (command instanceof InternalCommand.JoinNode join && join.role() == Role.MGMT)) {
+                || (command instanceof JoinNode join && join.role() == Role.MGMT)) {
             return null;
         }
         Set<String> tags = new TreeSet<>();
@@ -335,13 +300,13 @@ public final class CommandRegistry {
         if (TokenId.isValid(token)) {
             view.token(new TokenId(token)).ifPresent(existing -> tags.addAll(existing.tags()));
         }
-        if (command instanceof InternalCommand.CreateToken create) {
+        if (command instanceof CreateToken create) {
             tags.addAll(create.tags());
-        } else if (command instanceof Command.TagNode tag) {
+        } else if (command instanceof TagNode tag) {
             tags.addAll(tag.tags());
-        } else if (command instanceof InternalCommand.AddDevice add) {
+        } else if (command instanceof AddDevice add) {
             tags.addAll(add.device().tags());
-        } else if (command instanceof InternalCommand.AddTenant tenant) {
+        } else if (command instanceof AddTenant tenant) {
             tags.add(tenant.tag());
         }
         return new Authorizer.AuthorizationRequest(actor, name(command), subject.toString(), tags);

@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
@@ -45,7 +48,7 @@ public final class DeviceHandler {
     static CommandHandlerResult setGateways(StateTransaction tx, InternalCommand.SetGateways command) {
         Message error = validate(tx, command);
         if (error != null) {
-            return CommandHandlerResult.rejected(SUBJECT, Reason.INVALID, error);
+            return rejected(SUBJECT, Reason.INVALID, error);
         }
         for (Prefix pool : command.pools()) {
             CommandHandlerResult result = AddressHandler.addPool(tx, new Command.AddPool(pool));
@@ -70,13 +73,10 @@ public final class DeviceHandler {
                 return result;
             }
         }
-        return CommandHandlerResult.accepted(
-                SUBJECT,
-                "%s at %s, key %s%s",
-                command.nodes(),
-                command.shared().endpoint(),
-                command.shared().key(),
-                command.devices().isEmpty() ? "" : ", " + command.devices().size() + " devices imported");
+        GatewaySettings shared = command.shared();
+        String imported =
+                command.devices().isEmpty() ? "" : ", " + command.devices().size() + " devices imported";
+        return accepted(SUBJECT, "%s at %s, key %s%s", command.nodes(), shared.endpoint(), shared.key(), imported);
     }
 
     private static @Nullable GatewaySettings gatewaySettings(StateTransaction tx) {
@@ -120,31 +120,24 @@ public final class DeviceHandler {
         return tx.nodes().values().stream().filter(Node::isDevice).count();
     }
 
-    /**
-     * Stores an encrypted secret in the replicated state, if one is given. Returns a rejection if it could not be
-     * unsealed later, otherwise null.
-     */
+    /** Stores an encrypted secret, if one is given. Returns a rejection if it could not be decrypted later. */
     private static @Nullable CommandHandlerResult storeSecret(
             StateTransaction tx, String name, @Nullable Bytes secret, int sealingGeneration) {
         if (secret == null) {
             return null;
         }
         if (sealingGeneration != tx.sealing.generation()) {
-            return CommandHandlerResult.rejected(
+            return rejected(
                     name, Reason.SEALING_OUTDATED, "the sealing key was rotated concurrently; retry the request");
         }
         if (secret.length() == 0 || secret.length() > MAX_SEALED_BYTES) {
-            return CommandHandlerResult.rejected(
-                    name, Reason.INVALID, "a sealed key must be 1 to %s bytes long", MAX_SEALED_BYTES);
+            return rejected(name, Reason.INVALID, "a sealed key must be 1 to %s bytes long", MAX_SEALED_BYTES);
         }
         tx.secrets = tx.secrets.plus(name, secret);
         return null;
     }
 
-    /**
-     * Stores the gateway settings and reserves their addresses. Returns a rejection if an address is unavailable,
-     * otherwise null.
-     */
+    /** Stores the gateway settings and reserves their addresses. Returns a rejection if an address is unavailable. */
     private static @Nullable CommandHandlerResult applyGatewaySettings(StateTransaction tx, GatewaySettings requested) {
         GatewaySettings current = gatewaySettings(tx);
         List<Address> currentAddresses = current == null ? List.of() : current.addresses();
@@ -152,10 +145,8 @@ public final class DeviceHandler {
         if (addresses.isEmpty()) {
             Address unused = tx.addresses.nextUnused(tx.addresses.hasPool(true));
             if (unused == null) {
-                return CommandHandlerResult.rejected(
-                        SUBJECT,
-                        Reason.POOL_EXHAUSTED,
-                        "no address is free for the gateways; add a pool with 'fabric ipam add-pool CIDR'");
+                String message = "no address is free for the gateways; add a pool with 'fabric ipam add-pool CIDR'";
+                return rejected(SUBJECT, Reason.POOL_EXHAUSTED, message);
             }
             addresses = List.of(unused);
         }
@@ -206,13 +197,11 @@ public final class DeviceHandler {
         Message detail = Message.of(
                 "name %s, addresses %s%s", device.name(), addresses, token == null ? "" : ", token " + token.id());
         if (device.routes().isEmpty()) {
-            return CommandHandlerResult.accepted(id, detail);
+            return accepted(id, detail);
         }
         CommandHandlerResult routeResult =
                 RoutingHandler.approve(tx, new Command.ApproveRoutes(id, device.routes(), device.sameSite()));
-        return routeResult.isRejected()
-                ? routeResult
-                : CommandHandlerResult.accepted(id, "%s, routes %s", detail, device.routes());
+        return routeResult.isRejected() ? routeResult : accepted(id, "%s, routes %s", detail, device.routes());
     }
 
     private static @Nullable CommandHandlerResult validateToken(
@@ -222,11 +211,9 @@ public final class DeviceHandler {
         boolean usesDefaults = device.routes().isEmpty() && device.addresses().isEmpty();
         if (tx.actor.kind() == Actor.Kind.TOKEN
                 && !(usesDefaults && token != null && token.text().equals(tx.actor.id()))) {
-            return CommandHandlerResult.rejected(
-                    device.id(),
-                    Reason.NOT_ALLOWED,
-                    "a device that is added with a token cannot specify routes or addresses;"
-                            + " ask an operator to add it");
+            String message = "a device that is added with a token cannot specify routes or addresses;"
+                    + " ask an operator to add it";
+            return rejected(device.id(), Reason.NOT_ALLOWED, message);
         }
         return token == null ? null : TokenHandler.validate(tx, token, Role.DEVICE);
     }
@@ -234,29 +221,22 @@ public final class DeviceHandler {
     private static @Nullable CommandHandlerResult validate(StateTransaction tx, DeviceSpec device) {
         GatewaySettings settings = gatewaySettings(tx);
         if (settings == null || initialGateway(tx) == null) {
-            return CommandHandlerResult.rejected(
-                    device.id(),
-                    Reason.INVALID,
-                    "the cluster has no gateway; set one with 'fabric device gateways NODE'");
+            String message = "the cluster has no gateway; set one with 'fabric device gateways NODE'";
+            return rejected(device.id(), Reason.INVALID, message);
         }
         if (settings.key().equals(device.key())) {
-            return CommandHandlerResult.rejected(
-                    device.id(),
-                    Reason.KEY_TAKEN,
-                    "this public key belongs to the gateways; specify the device's own key");
+            String message = "this public key belongs to the gateways; specify the device's own key";
+            return rejected(device.id(), Reason.KEY_TAKEN, message);
         }
         if (countDevices(tx) >= Limits.MAX_DEVICES) {
-            return CommandHandlerResult.rejected(
-                    device.id(),
-                    Reason.LIMIT_REACHED,
-                    "the cluster has reached its limit of %s devices",
-                    Limits.MAX_DEVICES);
+            String template = "the cluster has reached its limit of %s devices";
+            return rejected(device.id(), Reason.LIMIT_REACHED, template, Limits.MAX_DEVICES);
         }
         Duration ttl = device.ttl();
         Message error = ttl != null && (ttl.toSeconds() < 1 || ttl.compareTo(Limits.MAX_DEVICE_TTL) > 0)
                 ? Message.of("a device's lifetime must be between 1 second and %s days", Limits.MAX_DEVICE_TTL.toDays())
                 : TokenHandler.validate(device.tags());
-        return error == null ? null : CommandHandlerResult.rejected(device.id(), Reason.INVALID, error);
+        return error == null ? null : rejected(device.id(), Reason.INVALID, error);
     }
 
     /** Leases the addresses that a device already has. Returns a rejection if one is unavailable, otherwise null. */
@@ -264,17 +244,14 @@ public final class DeviceHandler {
         for (Address address : device.addresses()) {
             Message error = tx.addresses.checkAvailable(address, device.name(), null, tx.time);
             if (error != null) {
-                return CommandHandlerResult.rejected(device.id(), Reason.ADDRESS_TAKEN, "%s: %s", device.name(), error);
+                return rejected(device.id(), Reason.ADDRESS_TAKEN, "%s: %s", device.name(), error);
             }
             tx.addresses = tx.addresses.lease(address, device.id());
         }
         return null;
     }
 
-    /**
-     * Returns the gateway that a new device will most likely connect to: the one at the configured host, or else the
-     * oldest.
-     */
+    /** Returns the gateway that a new device will most likely use: the one at the configured host, or the oldest. */
     private static @Nullable NodeId initialGateway(StateTransaction tx) {
         String host = Objects.requireNonNull(gatewaySettings(tx)).host();
         return tx.nodes().values().stream()
@@ -290,8 +267,7 @@ public final class DeviceHandler {
     static CommandHandlerResult move(StateTransaction tx, InternalCommand.MoveDevices command) {
         Node gateway = tx.nodes().get(command.gateway());
         if (gateway == null || !gateway.isActive() || !gateway.isGateway()) {
-            return CommandHandlerResult.rejected(
-                    command.gateway(), Reason.NODE_WRONG_STATE, "the node is not an active gateway");
+            return rejected(command.gateway(), Reason.NODE_WRONG_STATE, "the node is not an active gateway");
         }
         for (NodeId id : command.devices()) {
             Node device = tx.nodes().get(id);
@@ -299,7 +275,6 @@ public final class DeviceHandler {
                 tx.updateNode(device.withRouting(device.routing().withGateway(gateway.id())));
             }
         }
-        return CommandHandlerResult.accepted(
-                gateway.id(), "took over %s devices", command.devices().size());
+        return accepted(gateway.id(), "took over %s devices", command.devices().size());
     }
 }

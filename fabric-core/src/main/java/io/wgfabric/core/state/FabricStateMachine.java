@@ -38,10 +38,8 @@ public final class FabricStateMachine {
     private FabricStateMachine() {}
 
     /**
-     * Applies a command to a state.
-     *
-     * @param fingerprint the SHA-256 of the encoded actor and command, excluding timestamps; it distinguishes a retry
-     *     from a different command with the same request ID
+     * Applies a command to a state. The fingerprint, a hash of the actor and command without timestamps, tells a retry
+     * from a different command with the same request ID.
      */
     public static ApplyResult apply(FabricState state, CommandEnvelope envelope, Bytes fingerprint) {
         IdempotencyTable.StoredOutcome stored = state.requests().find(IdempotencyTable.RequestKey.of(envelope));
@@ -104,10 +102,7 @@ public final class FabricStateMachine {
                 outcome);
     }
 
-    /**
-     * Returns whether a command is automatic or a node's own update, rather than an administrative action. Such
-     * commands go to the separate routine audit log.
-     */
+    /** Returns whether a command is automatic or a node's own update, and so belongs in the routine audit log. */
     private static boolean isRoutine(Actor actor, Command command, boolean rejected) {
         if (command instanceof InternalCommand.BypassHub
                 || command instanceof InternalCommand.MoveDevices

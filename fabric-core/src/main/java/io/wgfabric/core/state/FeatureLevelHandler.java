@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
@@ -15,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 final class FeatureLevelHandler {
     private FeatureLevelHandler() {}
 
-    /** Returns a rejection if the command requires a higher feature level than the cluster has, otherwise null. */
     static @Nullable CommandHandlerResult validate(StateTransaction tx, Object subject, Command command) {
         Cluster cluster = tx.cluster;
         int required = CommandRegistry.requiredFeatureLevel(command);
@@ -23,7 +25,7 @@ final class FeatureLevelHandler {
             return null;
         }
         List<String> outdatedManagers = managersBelow(tx, required);
-        return CommandHandlerResult.rejected(
+        return rejected(
                 subject,
                 Reason.LEVEL_TOO_LOW,
                 outdatedManagers.isEmpty()
@@ -36,46 +38,36 @@ final class FeatureLevelHandler {
                 String.join(", ", outdatedManagers));
     }
 
-    /** Returns whether the cluster has reached the given feature level. */
     static boolean isAtLeast(StateTransaction tx, int level) {
         return tx.cluster != null && tx.cluster.level() >= level;
     }
 
-    /** Returns a rejection if a manager does not support the cluster's feature level, otherwise null. */
     static @Nullable CommandHandlerResult validate(
             StateTransaction tx, Object subject, @Nullable ManagerEndpoints services) {
         Cluster cluster = tx.cluster;
         if (cluster == null || services == null || services.maxFeatureLevel() >= cluster.level()) {
             return null;
         }
-        return CommandHandlerResult.rejected(
-                subject,
-                Reason.LEVEL_TOO_LOW,
-                "the cluster is at feature level %s, but this manager supports only up to level %s;"
-                        + " install a newer version",
-                cluster.level(),
-                services.maxFeatureLevel());
+        String template = "the cluster is at feature level %s, but this manager supports only up to level %s;"
+                + " install a newer version";
+        return rejected(subject, Reason.LEVEL_TOO_LOW, template, cluster.level(), services.maxFeatureLevel());
     }
 
     static CommandHandlerResult raise(StateTransaction tx, InternalCommand.RaiseLevel command) {
         Cluster cluster = tx.cluster;
         if (cluster == null || command.level() <= cluster.level()) {
-            return CommandHandlerResult.rejected(
-                    "level " + command.level(),
-                    Reason.INVALID,
-                    "the cluster is already at this feature level or a higher one");
+            String message = "the cluster is already at this feature level or a higher one";
+            return rejected("level " + command.level(), Reason.INVALID, message);
         }
         List<String> outdatedManagers = managersBelow(tx, command.level());
         if (!outdatedManagers.isEmpty()) {
-            return CommandHandlerResult.rejected(
-                    "level " + command.level(),
-                    Reason.LEVEL_TOO_LOW,
-                    "upgrade the managers %s first",
-                    String.join(", ", outdatedManagers));
+            String template = "upgrade the managers %s first";
+            return rejected(
+                    "level " + command.level(), Reason.LEVEL_TOO_LOW, template, String.join(", ", outdatedManagers));
         }
         tx.cluster = cluster.withLevel(command.level());
         tx.events.add(new Event.LevelRaised(command.level()));
-        return CommandHandlerResult.accepted("level " + command.level(), "from level %s", cluster.level());
+        return accepted("level " + command.level(), "from level %s", cluster.level());
     }
 
     private static List<String> managersBelow(StateTransaction tx, int level) {

@@ -29,31 +29,22 @@ public final class FeatureLevels {
     /** The highest feature level that this version supports. */
     public static final int LATEST = 10;
 
-    /**
-     * The feature level from which the replicated state's time follows a majority of the managers' clocks. Stored
-     * outcomes then expire by cluster uptime.
-     */
+    /** The feature level from which commands are dated by a majority of the managers' clocks, not by one clock. */
     public static final int CLUSTER_TIME = 3;
 
-    /**
-     * The feature level from which commands cannot escalate privileges. Routine commands also cannot evict
-     * administrative audit entries.
-     */
+    /** The feature level from which commands cannot escalate privileges or flood the administrative audit log. */
     public static final int PRIVILEGE_SEPARATION = 4;
 
     /** The feature level from which managers can create operators and replaced ephemeral nodes pass on addresses. */
     public static final int NODE_LIFECYCLE = 5;
 
-    /**
-     * The feature level from which two nodes' subnet routes may overlap only if declared to be the same site. An
-     * operator makes that declaration.
-     */
+    /** The feature level from which subnet routes may overlap only if an operator declares them the same site. */
     public static final int SITES = 7;
 
     /** The feature level from which tenants require the hub topology and unresponsive hubs are bypassed. */
     public static final int TENANTS = 8;
 
-    /** The level from which the state machine no longer uses the wording in {@code LegacyMessages}. */
+    /** The feature level from which the state machine uses the current wording of its messages. */
     public static final int REVISED_MESSAGES = 10;
 
     private FeatureLevels() {}

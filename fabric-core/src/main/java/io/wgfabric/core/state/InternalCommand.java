@@ -42,7 +42,6 @@ public sealed interface InternalCommand extends Command.Internal {
      * @param caCertificate the DER-encoded CA certificate
      * @param secrets the cluster's sealed private keys by name
      * @param publicKeys the public keys by name, each a DER-encoded X.509 SubjectPublicKeyInfo or certificate
-     * @param admin the first operator
      */
     record BootstrapCluster(
             ClusterId cluster,
@@ -93,7 +92,6 @@ public sealed interface InternalCommand extends Command.Internal {
             approval = Boolean.TRUE.equals(approval) ? approval : null;
         }
 
-        /** Creates a command for a token that does not require approval. */
         public CreateToken(
                 TokenId token,
                 Role role,
@@ -120,8 +118,6 @@ public sealed interface InternalCommand extends Command.Internal {
      *
      * @param token the join token; null only for a manager that joins while there is no other manager
      * @param name the node name; null to derive it from the node ID
-     * @param keys the node's public keys
-     * @param endpoints the endpoints of the node's WireGuard interfaces
      * @param services the manager's service addresses; null for a peer
      */
     record JoinNode(
@@ -188,7 +184,6 @@ public sealed interface InternalCommand extends Command.Internal {
      * Adds an audit entry for requests that were rejected before they became commands.
      *
      * @param subject what was requested
-     * @param reason the rejection reason
      * @param count the number of rejections since the last entry; they are aggregated so that an attacker cannot flood
      *     the log
      */
@@ -199,11 +194,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /**
-     * Raises the cluster's feature level once every manager supports the new level. This cannot be undone.
-     *
-     * @param level the new level, which must be higher than the current one
-     */
+    /** Raises the cluster's feature level once every manager supports the new level. This cannot be undone. */
     record RaiseLevel(int level) implements InternalCommand {}
 
     /**
@@ -237,12 +228,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /**
-     * Ends an expired quarantine. Only the system actor submits this command.
-     *
-     * @param until the expected expiry time; the command is rejected if that time has not been reached or the expiry
-     *     has changed
-     */
+    /** Ends a node's expired quarantine. Rejected if {@code until} is in the future or no longer the expiry time. */
     record EndQuarantine(NodeId node, Instant until) implements InternalCommand {
         public EndQuarantine {
             Objects.requireNonNull(node);
@@ -277,7 +263,6 @@ public sealed interface InternalCommand extends Command.Internal {
             Objects.requireNonNull(publicKey);
         }
 
-        /** Creates a command that rotates a signing key other than the CA. */
         public RotateSigningKey(SigningKeyType key, int generation, int sealing, Bytes secret, Bytes publicKey) {
             this(key, generation, sealing, secret, publicKey, null, null, 0);
         }
@@ -353,9 +338,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /**
-     * Routes devices through the gateway of their most recent handshake. Only the system actor submits this command.
-     */
+    /** Routes devices through the gateway of their most recent handshake. */
     record MoveDevices(NodeId gateway, List<NodeId> devices) implements InternalCommand {
         public MoveDevices {
             Objects.requireNonNull(gateway);
@@ -373,7 +356,7 @@ public sealed interface InternalCommand extends Command.Internal {
         }
     }
 
-    /** Sets whether spokes avoid a hub and use other hubs instead. */
+    /** Sets whether the nodes of a hub-and-spoke cluster avoid a hub and use the other hubs instead. */
     record BypassHub(NodeId node, boolean bypassed) implements InternalCommand {
         public BypassHub {
             Objects.requireNonNull(node);

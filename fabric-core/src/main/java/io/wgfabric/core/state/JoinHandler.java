@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.Message;
@@ -21,9 +24,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Handles node joins. A join consumes a token use, allocates addresses and registers the node and its keys atomically.
- */
+/** Handles node joins, which atomically use a token, allocate addresses and register the node and its keys. */
 final class JoinHandler {
     private JoinHandler() {}
 
@@ -57,7 +58,7 @@ final class JoinHandler {
                 initialStatus(tx, token),
                 new Node.KeyState(PresharedKeyHandler.withActiveGeneration(tx, command.keys()), null, null),
                 new Node.Connectivity(command.endpoints(), command.services(), null)));
-        return CommandHandlerResult.accepted(
+        return accepted(
                 command.node(),
                 "name %s, role %s, addresses %s%s%s",
                 name,
@@ -67,7 +68,6 @@ final class JoinHandler {
                 pending ? Message.of(", pending approval") : "");
     }
 
-    /** Records one use of the token by a node. Does nothing if the token is null. */
     static void consumeToken(StateTransaction tx, @Nullable Token token, NodeId node) {
         if (token != null) {
             tx.tokens = tx.tokens.plus(
@@ -76,7 +76,6 @@ final class JoinHandler {
         }
     }
 
-    /** Returns the status of a new node: pending if its token requires approval, otherwise active. */
     static Node.Status initialStatus(StateTransaction tx, @Nullable Token token) {
         return token != null && token.needsApproval()
                 ? new Node.Status(
@@ -94,18 +93,14 @@ final class JoinHandler {
             boolean isFirstManager =
                     command.role() == Role.MGMT && tx.nodes().values().stream().noneMatch(Node::isManager);
             if (!isFirstManager || actor.kind() == Actor.Kind.TOKEN) {
-                return CommandHandlerResult.rejected(
-                        command.node(),
-                        Reason.NOT_ALLOWED,
-                        "a join token is required; create one with 'fabric token create'");
+                String message = "a join token is required; create one with 'fabric token create'";
+                return rejected(command.node(), Reason.NOT_ALLOWED, message);
             }
         } else {
             if (actor.kind() == Actor.Kind.TOKEN
                     && !actor.id().equals(command.token().text())) {
-                return CommandHandlerResult.rejected(
-                        command.node(),
-                        Reason.NOT_ALLOWED,
-                        "the token in the request differs from the token used to authenticate");
+                String message = "the token in the request differs from the token used to authenticate";
+                return rejected(command.node(), Reason.NOT_ALLOWED, message);
             }
             CommandHandlerResult tokenRejection = TokenHandler.validate(tx, command.token(), command.role());
             if (tokenRejection != null) {
@@ -113,10 +108,8 @@ final class JoinHandler {
             }
         }
         if ((command.role() == Role.MGMT) != (command.services() != null)) {
-            return CommandHandlerResult.rejected(
-                    command.node(),
-                    Reason.INVALID,
-                    "service addresses are required for a manager and not allowed for other nodes");
+            String message = "service addresses are required for a manager and not allowed for other nodes";
+            return rejected(command.node(), Reason.INVALID, message);
         }
         CommandHandlerResult levelRejection = FeatureLevelHandler.validate(tx, command.node(), command.services());
         if (levelRejection != null) {
@@ -129,11 +122,8 @@ final class JoinHandler {
         }
         if (command.role() == Role.MGMT
                 && tx.nodes().values().stream().filter(Node::isManager).count() >= Limits.MAX_MANAGERS) {
-            return CommandHandlerResult.rejected(
-                    command.node(),
-                    Reason.LIMIT_REACHED,
-                    "the cluster has reached its limit of %s managers; remove one first",
-                    Limits.MAX_MANAGERS);
+            String template = "the cluster has reached its limit of %s managers; remove one first";
+            return rejected(command.node(), Reason.LIMIT_REACHED, template, Limits.MAX_MANAGERS);
         }
         return null;
     }
@@ -141,8 +131,7 @@ final class JoinHandler {
     /** Returns a rejection if the ID, name or keys are unavailable or the node limit is reached, otherwise null. */
     static @Nullable CommandHandlerResult validate(StateTransaction tx, NodeId node, NodeName name, NodeKeys keys) {
         if (tx.nodes().containsKey(node)) {
-            return CommandHandlerResult.rejected(
-                    node, Reason.NODE_EXISTS, "this node is already a member of the cluster");
+            return rejected(node, Reason.NODE_EXISTS, "this node is already a member of the cluster");
         }
         CommandHandlerResult nameRejection = NodeHandler.validateName(tx, node, name);
         if (nameRejection != null) {
@@ -151,15 +140,12 @@ final class JoinHandler {
         for (InterfaceSlot interfaceSlot : InterfaceSlot.values()) {
             NodeId holder = tx.ownerOf(keys.key(interfaceSlot));
             if (holder != null) {
-                return CommandHandlerResult.rejected(
-                        node,
-                        Reason.KEY_TAKEN,
-                        "this WireGuard key belongs to node %s; each node must generate its own keys",
-                        holder);
+                String template = "this WireGuard key belongs to node %s; each node must generate its own keys";
+                return rejected(node, Reason.KEY_TAKEN, template, holder);
             }
         }
         if (tx.nodes().size() >= Limits.MAX_NODES) {
-            return CommandHandlerResult.rejected(
+            return rejected(
                     node, Reason.LIMIT_REACHED, "the cluster has reached its limit of %s nodes", Limits.MAX_NODES);
         }
         return null;
@@ -181,24 +167,18 @@ final class JoinHandler {
             if (token != null && fixed != null && fixed.isV4() == v4) {
                 Message error = tx.addresses.checkAvailable(fixed, name, token.id(), tx.time);
                 if (error != null) {
-                    return CommandHandlerResult.rejected(node, Reason.ADDRESS_TAKEN, error);
+                    return rejected(node, Reason.ADDRESS_TAKEN, error);
                 }
                 tx.addresses = tx.addresses.lease(fixed, node);
                 allocated.add(fixed);
                 continue;
             }
-            // The reserved address cannot be leased: an existing node with this name would have caused the join to be
-            // rejected.
+            // A reserved address cannot be leased already: a node with this name would have made the join fail.
             Address reserved = tx.addresses.reservedFor(name, v4);
-            if (reserved != null) {
-                tx.addresses = tx.addresses.lease(reserved, node);
-                allocated.add(reserved);
-                continue;
-            }
-            Address former = formerAddress(tx, requestedName, token, v4);
-            if (former != null) {
-                tx.addresses = tx.addresses.lease(former, node);
-                allocated.add(former);
+            Address preferred = reserved != null ? reserved : formerAddress(tx, requestedName, token, v4);
+            if (preferred != null) {
+                tx.addresses = tx.addresses.lease(preferred, node);
+                allocated.add(preferred);
                 continue;
             }
             Optional<AddressAllocator.Allocation> allocation = tx.addresses.allocate(v4, node, tx.time);
@@ -211,21 +191,16 @@ final class JoinHandler {
         return null;
     }
 
-    /**
-     * Returns the address of a removed ephemeral node with the same token and name, if it is still in cool-down,
-     * otherwise null. Traffic that is still sent to that address is intended for the replacement node.
-     */
+    /** Returns the recently freed address of the ephemeral node that a joining node replaces, to keep its traffic. */
     private static @Nullable Address formerAddress(
             StateTransaction tx, @Nullable NodeName name, @Nullable Token token, boolean v4) {
         if (token == null || !token.ephemeral() || !FeatureLevelHandler.isAtLeast(tx, FeatureLevels.NODE_LIFECYCLE)) {
             return null;
         }
-        return tx
-                .removedNodes
-                .findNewest(removed -> removed.ephemeral()
-                        && token.id().equals(removed.token())
-                        && removed.name().equals(name))
-                .stream()
+        Optional<Node> predecessor = tx.removedNodes.findNewest(removed -> removed.ephemeral()
+                && token.id().equals(removed.token())
+                && removed.name().equals(name));
+        return predecessor.stream()
                 .flatMap(removed -> removed.addresses().stream())
                 .filter(address -> address.isV4() == v4 && tx.addresses.isCoolingDown(address, tx.time))
                 .findFirst()
@@ -234,11 +209,8 @@ final class JoinHandler {
 
     private static CommandHandlerResult poolExhausted(StateTransaction tx, NodeId node, boolean v4) {
         AddressAllocator.HoldExpiry nextExpiry = tx.addresses.earliestExpiry(v4);
-        return CommandHandlerResult.rejected(
-                node,
-                Reason.POOL_EXHAUSTED,
-                "no %s address is free%s; add a pool with 'fabric ipam add-pool CIDR', or remove nodes",
-                v4 ? "IPv4" : "IPv6",
-                nextExpiry == null ? "" : " before " + nextExpiry.until());
+        String template = "no %s address is free%s; add a pool with 'fabric ipam add-pool CIDR', or remove nodes";
+        String until = nextExpiry == null ? "" : " before " + nextExpiry.until();
+        return rejected(node, Reason.POOL_EXHAUSTED, template, v4 ? "IPv4" : "IPv6", until);
     }
 }

@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Command.RotateNodeKey;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Message;
@@ -9,6 +12,8 @@ import io.wgfabric.api.node.KeyRotation.Phase;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
 import io.wgfabric.core.state.InternalCommand.PublishKey;
+import java.time.Instant;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -29,29 +34,23 @@ final class KeyRotationHandler {
             return NodeHandler.nodeNotFound(command.node());
         }
         if (node.isDevice()) {
-            return CommandHandlerResult.rejected(
-                    node.id(),
-                    Reason.INVALID,
-                    "cannot rotate the key of device %s, which is in its configuration file;"
-                            + " remove the device and add it again",
-                    node.name());
+            String template = "cannot rotate the key of device %s, which is in its configuration file;"
+                    + " remove the device and add it again";
+            return rejected(node.id(), Reason.INVALID, template, node.name());
         }
         if (!node.isActive()) {
-            return CommandHandlerResult.rejected(
-                    node.id(),
-                    Reason.NODE_WRONG_STATE,
-                    node.isPending()
-                            ? "node %s is pending approval; approve it first"
-                            : "node %s is quarantined; release it first",
-                    node.name());
+            String template = node.isPending()
+                    ? "node %s is pending approval; approve it first"
+                    : "node %s is quarantined; release it first";
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
         }
         if (node.rotation() != null) {
-            return CommandHandlerResult.rejected(
+            return rejected(
                     node.id(), Reason.ROTATION_WRONG_PHASE, "node %s is already rotating its keys", node.name());
         }
         setPhase(tx, node, Phase.WAITING);
         resumeWaiting(tx);
-        return CommandHandlerResult.accepted(node.id(), "rotation started");
+        return accepted(node.id(), "rotation started");
     }
 
     static CommandHandlerResult publish(StateTransaction tx, PublishKey command) {
@@ -64,10 +63,8 @@ final class KeyRotationHandler {
             return wrongPhase(node, expectedPhase);
         }
         if (tx.ownerOf(command.key()) != null) {
-            return CommandHandlerResult.rejected(
-                    node.id(),
-                    Reason.KEY_TAKEN,
-                    "this WireGuard key is already in use; each interface needs its own key");
+            String message = "this WireGuard key is already in use; each interface needs its own key";
+            return rejected(node.id(), Reason.KEY_TAKEN, message);
         }
         Node rekeyed = node.withKeys(
                 node.keys().withKey(command.plane(), command.key(), PresharedKeyHandler.activeGeneration(tx)),
@@ -79,7 +76,7 @@ final class KeyRotationHandler {
         setPhase(tx, rekeyed, command.plane() == InterfaceSlot.SPARE ? Phase.READY : Phase.MOVE_BACK);
         PresharedKeyHandler.deleteUnusedSecrets(tx);
         resumeWaiting(tx);
-        return CommandHandlerResult.accepted(node.id(), "new key for interface %s: %s", command.plane(), command.key());
+        return accepted(node.id(), "new key for interface %s: %s", command.plane(), command.key());
     }
 
     static CommandHandlerResult advance(StateTransaction tx, AdvanceRotation command) {
@@ -97,17 +94,11 @@ final class KeyRotationHandler {
         }
         setPhase(tx, node, next);
         resumeWaiting(tx);
-        return CommandHandlerResult.accepted(
-                node.id(),
-                command.abort() ? "aborted in phase %s%s" : "ended phase %s%s",
-                command.from(),
-                next == null ? Message.of(", rotation finished") : "");
+        String template = command.abort() ? "aborted in phase %s%s" : "ended phase %s%s";
+        return accepted(node.id(), template, command.from(), next == null ? Message.of(", rotation finished") : "");
     }
 
-    /**
-     * Returns the key rotation phase that follows a completed phase, or null if the rotation is finished. It returns
-     * the same phase if only the rotating node can end it.
-     */
+    /** Returns the next key rotation phase: null at the end, or the same one if only the rotating node can end it. */
     private static @Nullable Phase afterSuccess(Phase from) {
         return switch (from) {
             case MOVE_OUT -> Phase.REKEY_MAIN;
@@ -124,10 +115,7 @@ final class KeyRotationHandler {
         };
     }
 
-    /**
-     * Advances the key rotations that were waiting for other nodes' rotations. Must be called after any change that can
-     * unblock them.
-     */
+    /** Advances key rotations that waited for other rotations. Call it after any change that can unblock them. */
     static void resumeWaiting(StateTransaction tx) {
         if (!anyRotation(tx, KeyRotation::usesSpare)) {
             moveAll(tx, Phase.WAITING, Phase.REKEY_SPARE);
@@ -138,12 +126,10 @@ final class KeyRotationHandler {
     }
 
     private static boolean anyRotation(StateTransaction tx, Predicate<KeyRotation> predicate) {
-        for (Node node : tx.nodes().values()) {
-            if (node.rotation() != null && predicate.test(node.rotation())) {
-                return true;
-            }
-        }
-        return false;
+        return tx.nodes().values().stream()
+                .map(Node::rotation)
+                .filter(Objects::nonNull)
+                .anyMatch(predicate);
     }
 
     private static void moveAll(StateTransaction tx, Phase from, Phase to) {
@@ -156,10 +142,8 @@ final class KeyRotationHandler {
 
     private static void setPhase(StateTransaction tx, Node node, @Nullable Phase phase) {
         KeyRotation current = node.rotation();
-        tx.updateNode(node.withRotation(
-                phase == null
-                        ? null
-                        : new KeyRotation(phase, current == null ? tx.time : current.began(), tx.revision)));
+        Instant began = current == null ? tx.time : current.began();
+        tx.updateNode(node.withRotation(phase == null ? null : new KeyRotation(phase, began, tx.revision)));
     }
 
     private static CommandHandlerResult wrongPhase(Node node, Phase expectedPhase) {
@@ -169,6 +153,6 @@ final class KeyRotationHandler {
                 : Message.of(
                         "node %s is in rotation phase %s; cannot end phase %s",
                         node.name(), rotation.phase(), expectedPhase);
-        return CommandHandlerResult.rejected(node.id(), Reason.ROTATION_WRONG_PHASE, message);
+        return rejected(node.id(), Reason.ROTATION_WRONG_PHASE, message);
     }
 }

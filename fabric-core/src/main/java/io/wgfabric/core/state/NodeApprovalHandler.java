@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Command.ApproveNode;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.node.Node;
@@ -14,15 +17,12 @@ final class NodeApprovalHandler {
             return NodeHandler.nodeNotFound(command.node());
         }
         if (!node.isPending()) {
-            return CommandHandlerResult.rejected(
-                    node.id(),
-                    Reason.NODE_WRONG_STATE,
-                    node.isQuarantined()
-                            ? "node %s is quarantined, not pending approval; use 'fabric node release'"
-                            : "node %s is not pending approval",
-                    node.name());
+            String template = node.isQuarantined()
+                    ? "node %s is quarantined, not pending approval; use 'fabric node release'"
+                    : "node %s is not pending approval";
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
         }
         tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, "approved", null, tx.actor));
-        return CommandHandlerResult.accepted(node.id(), "name %s", node.name());
+        return accepted(node.id(), "name %s", node.name());
     }
 }

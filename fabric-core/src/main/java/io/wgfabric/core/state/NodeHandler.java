@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.Command.RenameNode;
 import io.wgfabric.api.Command.RenewNode;
@@ -15,6 +18,7 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.core.state.InternalCommand.UpdateNode;
 import java.util.Collections;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that update, remove, renew, rename or tag an existing node. */
@@ -22,8 +26,7 @@ final class NodeHandler {
     private NodeHandler() {}
 
     static CommandHandlerResult nodeNotFound(NodeId node) {
-        return CommandHandlerResult.rejected(
-                node, Reason.NODE_UNKNOWN, "node %s not found; see 'fabric node list'", node);
+        return rejected(node, Reason.NODE_UNKNOWN, "node %s not found; see 'fabric node list'", node);
     }
 
     static CommandHandlerResult update(StateTransaction tx, UpdateNode command) {
@@ -32,18 +35,15 @@ final class NodeHandler {
             return nodeNotFound(command.node());
         }
         if (node.isManager() != (command.services() != null)) {
-            return CommandHandlerResult.rejected(
-                    node.id(),
-                    Reason.INVALID,
-                    "service addresses are required for a manager and not allowed for other nodes");
+            String message = "service addresses are required for a manager and not allowed for other nodes";
+            return rejected(node.id(), Reason.INVALID, message);
         }
         CommandHandlerResult levelRejection = FeatureLevelHandler.validate(tx, node.id(), command.services());
         if (levelRejection != null) {
             return levelRejection;
         }
         tx.updateNode(node.withEndpoints(command.endpoints(), command.services()));
-        return CommandHandlerResult.accepted(
-                node.id(), "endpoints %s", command.endpoints().addresses());
+        return accepted(node.id(), "endpoints %s", command.endpoints().addresses());
     }
 
     static CommandHandlerResult remove(StateTransaction tx, RemoveNode command) {
@@ -63,36 +63,27 @@ final class NodeHandler {
         if (node.rotation() != null) {
             KeyRotationHandler.resumeWaiting(tx);
         }
-        return CommandHandlerResult.accepted(node.id(), "name %s: %s", node.name(), command.reason());
+        return accepted(node.id(), "name %s: %s", node.name(), command.reason());
     }
 
-    /**
-     * Allows a node to renew a long-expired certificate, as if the certificate had just expired. This resets the start
-     * time of the node's status.
-     */
+    /** Allows a node to renew a long-expired certificate, by resetting the start time of its status. */
     static CommandHandlerResult renew(StateTransaction tx, RenewNode command) {
         Node node = tx.nodes().get(command.node());
         if (node == null) {
             return nodeNotFound(command.node());
         }
         if (node.isManager()) {
-            return CommandHandlerResult.rejected(
-                    node.id(),
-                    Reason.INVALID,
-                    "manager %s renews its own certificate; start it with 'fabric server run'",
-                    node.name());
+            String template = "manager %s renews its own certificate; start it with 'fabric server run'";
+            return rejected(node.id(), Reason.INVALID, template, node.name());
         }
         if (!node.isActive()) {
-            return CommandHandlerResult.rejected(
-                    node.id(),
-                    Reason.NODE_WRONG_STATE,
-                    node.isPending()
-                            ? "node %s is pending approval; approve it with 'fabric node approve'"
-                            : "node %s is quarantined; release it with 'fabric node release'",
-                    node.name());
+            String template = node.isPending()
+                    ? "node %s is pending approval; approve it with 'fabric node approve'"
+                    : "node %s is quarantined; release it with 'fabric node release'";
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
         }
         tx.updateNode(node.withState(Node.State.ACTIVE, tx.time, tx.render(Message.of("renewed")), null, tx.actor));
-        return CommandHandlerResult.accepted(node.id(), "name %s", node.name());
+        return accepted(node.id(), "name %s", node.name());
     }
 
     static CommandHandlerResult rename(StateTransaction tx, RenameNode command) {
@@ -103,7 +94,7 @@ final class NodeHandler {
         NodeName oldName = node.name();
         NodeName name = command.name();
         if (name.equals(oldName)) {
-            return CommandHandlerResult.accepted(node.id(), "already named %s", name);
+            return accepted(node.id(), "already named %s", name);
         }
         CommandHandlerResult rejection = validateName(tx, node.id(), name);
         if (rejection != null) {
@@ -112,14 +103,9 @@ final class NodeHandler {
         for (boolean v4 : new boolean[] {true, false}) {
             Address reservedAddress = tx.addresses.reservedFor(name, v4);
             if (reservedAddress != null) {
-                return CommandHandlerResult.rejected(
-                        node.id(),
-                        Reason.ADDRESS_TAKEN,
-                        "address %s is reserved for the next node named %s;"
-                                + " release it first with 'fabric ipam release %s'",
-                        reservedAddress,
-                        name,
-                        reservedAddress);
+                String template = "address %s is reserved for the next node named %s;"
+                        + " release it first with 'fabric ipam release %s'";
+                return rejected(node.id(), Reason.ADDRESS_TAKEN, template, reservedAddress, name, reservedAddress);
             }
         }
         for (boolean v4 : new boolean[] {true, false}) {
@@ -129,36 +115,26 @@ final class NodeHandler {
             }
         }
         tx.updateNode(node.withName(name));
-        return CommandHandlerResult.accepted(node.id(), "from %s to %s", oldName, name);
+        return accepted(node.id(), "from %s to %s", oldName, name);
     }
 
-    /** Returns a rejection if the node cannot use the given name, otherwise null. */
     static @Nullable CommandHandlerResult validateName(StateTransaction tx, NodeId node, NodeName name) {
         if (NodeId.isValid(name.text()) && !name.text().equals(node.text())) {
-            return CommandHandlerResult.rejected(
-                    node, Reason.INVALID, "the name %s has the format of a node ID; choose another", name);
+            return rejected(node, Reason.INVALID, "the name %s has the format of a node ID; choose another", name);
         }
         if (name.equals(GatewaySettings.RESERVED_NAME) && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
-            return CommandHandlerResult.rejected(
-                    node, Reason.NAME_TAKEN, "the name %s is reserved; choose another", name);
+            return rejected(node, Reason.NAME_TAKEN, "the name %s is reserved; choose another", name);
         }
         if (DnsHandler.hasRecord(tx, name)) {
-            return CommandHandlerResult.rejected(
-                    node,
-                    Reason.NAME_TAKEN,
-                    "the name %s is used by a DNS record; remove it first with 'fabric dns remove %s'",
-                    name,
-                    name);
+            String template = "the name %s is used by a DNS record; remove it first with 'fabric dns remove %s'";
+            return rejected(node, Reason.NAME_TAKEN, template, name, name);
         }
         NodeId owner = tx.ownerOf(name);
-        return owner == null || owner.equals(node)
-                ? null
-                : CommandHandlerResult.rejected(
-                        node,
-                        Reason.NAME_TAKEN,
-                        "the name %s belongs to node %s; choose another with --name, or remove that node first",
-                        name,
-                        owner);
+        if (owner == null || owner.equals(node)) {
+            return null;
+        }
+        String template = "the name %s belongs to node %s; choose another with --name, or remove that node first";
+        return rejected(node, Reason.NAME_TAKEN, template, name, owner);
     }
 
     static CommandHandlerResult tag(StateTransaction tx, TagNode command) {
@@ -168,28 +144,24 @@ final class NodeHandler {
         }
         Message error = TokenHandler.validate(command.tags());
         if (error != null) {
-            return CommandHandlerResult.rejected(node.id(), Reason.INVALID, error);
+            return rejected(node.id(), Reason.INVALID, error);
         }
         tx.updateNode(node.withTags(Collections.unmodifiableSortedSet(new TreeSet<>(command.tags()))));
-        return CommandHandlerResult.accepted(node.id(), "tags changed from %s to %s", node.tags(), command.tags());
+        return accepted(node.id(), "tags changed from %s to %s", node.tags(), command.tags());
     }
 
     static boolean isLastActiveManager(StateTransaction tx, Node node) {
-        return node.isManager()
-                && node.isActive()
-                && tx.nodes().values().stream()
-                                .filter(n -> n.isManager() && n.isActive())
-                                .count()
-                        == 1;
+        Predicate<Node> activeManager = candidate -> candidate.isManager() && candidate.isActive();
+        return activeManager.test(node)
+                && tx.nodes().values().stream().filter(activeManager).count() == 1;
     }
 
     static CommandHandlerResult lastManagerRejection(NodeId node, String action) {
-        return CommandHandlerResult.rejected(
-                node, Reason.LAST_MANAGER, "the last manager cannot be %s; add another one first", action);
+        return rejected(node, Reason.LAST_MANAGER, "the last manager cannot be %s; add another one first", action);
     }
 
     static CommandHandlerResult reasonTooLong(NodeId node) {
-        return CommandHandlerResult.rejected(
+        return rejected(
                 node, Reason.INVALID, "the reason must be at most %s characters long", Limits.MAX_REASON_LENGTH);
     }
 }

@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.CreateOperator;
 import io.wgfabric.api.Command.RevokeOperator;
@@ -9,89 +12,64 @@ import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.security.IdentityProvider;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
-import java.util.Objects;
 
-/**
- * Handles the commands for operators and the identity provider. The last admin cannot be revoked, so that the cluster
- * always remains manageable.
- */
+/** Handles the commands for operators (API credentials) and the identity provider. One admin must always remain. */
 final class OperatorHandler {
     private OperatorHandler() {}
 
     static CommandHandlerResult create(StateTransaction tx, CreateOperator command) {
         Operator operator = command.operator();
         if (!operator.name().chars().allMatch(c -> c > ' ' && c < 0x7f)) {
-            return CommandHandlerResult.rejected(
-                    operator.id(),
-                    Reason.INVALID,
-                    "an operator name must be 1 to %s printable characters without spaces",
-                    Limits.MAX_TAG_LENGTH);
+            String template = "an operator name must be 1 to %s printable characters without spaces";
+            return rejected(operator.id(), Reason.INVALID, template, Limits.MAX_TAG_LENGTH);
         }
         if (tx.operators.containsKey(operator.id())) {
-            return CommandHandlerResult.rejected(
-                    operator.id(),
-                    Reason.OPERATOR_EXISTS,
-                    "this operator ID already exists; generate a new credential");
+            String message = "this operator ID already exists; generate a new credential";
+            return rejected(operator.id(), Reason.OPERATOR_EXISTS, message);
         }
         if (tx.operators.values().stream().anyMatch(other -> other.name().equals(operator.name()))) {
-            return CommandHandlerResult.rejected(
-                    operator.id(),
-                    Reason.OPERATOR_EXISTS,
-                    "operator %s already exists; choose another name, or revoke that operator first",
-                    operator.name());
+            String template = "operator %s already exists; choose another name, or revoke that operator first";
+            return rejected(operator.id(), Reason.OPERATOR_EXISTS, template, operator.name());
         }
         if (tx.operators.size() >= Limits.MAX_OPERATORS) {
-            return CommandHandlerResult.rejected(
-                    operator.id(),
-                    Reason.LIMIT_REACHED,
-                    "the cluster has reached its limit of %s operators; revoke one first",
-                    Limits.MAX_OPERATORS);
+            String template = "the cluster has reached its limit of %s operators; revoke one first";
+            return rejected(operator.id(), Reason.LIMIT_REACHED, template, Limits.MAX_OPERATORS);
         }
         tx.operators = tx.operators.plus(operator.id(), operator);
         tx.events.add(new Event.OperatorCreated(operator.id()));
-        return CommandHandlerResult.accepted(
-                operator.id(),
-                "name %s, role %s",
-                operator.name(),
-                operator.access().text());
+        return acceptedFor(operator);
     }
 
     static CommandHandlerResult setProvider(StateTransaction tx, Command.SetIdentityProvider command) {
         IdentityProvider provider = command.provider();
-        tx.cluster = Objects.requireNonNull(tx.cluster).withProvider(provider);
+        tx.cluster = tx.requireCluster().withProvider(provider);
         tx.events.add(new Event.IdentityProviderSet());
         return provider == null
-                ? CommandHandlerResult.accepted("sign-in", "no provider")
-                : CommandHandlerResult.accepted("sign-in", "%s, roles %s", provider.issuer(), provider.roles());
+                ? accepted("sign-in", "no provider")
+                : accepted("sign-in", "%s, roles %s", provider.issuer(), provider.roles());
     }
 
     static CommandHandlerResult revoke(StateTransaction tx, RevokeOperator command) {
         Operator operator = tx.operators.get(command.operator());
         if (operator == null) {
-            return CommandHandlerResult.rejected(
-                    command.operator(),
-                    Reason.OPERATOR_UNKNOWN,
-                    "operator %s not found; see 'fabric operator list'",
-                    command.operator());
+            String template = "operator %s not found; see 'fabric operator list'";
+            return rejected(command.operator(), Reason.OPERATOR_UNKNOWN, template, command.operator());
         }
-        boolean lastAdmin = operator.access() == AccessLevel.ADMIN
-                && tx.operators.values().stream()
-                                .filter(other -> other.access() == AccessLevel.ADMIN)
-                                .count()
-                        == 1;
-        if (lastAdmin) {
-            return CommandHandlerResult.rejected(
-                    operator.id(),
-                    Reason.LAST_ADMIN,
-                    "%s is the last admin; create another one first: fabric operator create NAME --role admin",
-                    operator.name());
+        long admins = tx.operators.values().stream()
+                .filter(other -> other.access() == AccessLevel.ADMIN)
+                .count();
+        if (operator.access() == AccessLevel.ADMIN && admins == 1) {
+            String template =
+                    "%s is the last admin; create another one first: fabric operator create NAME --role admin";
+            return rejected(operator.id(), Reason.LAST_ADMIN, template, operator.name());
         }
         tx.operators = tx.operators.minus(operator.id());
         tx.events.add(new Event.OperatorRevoked(operator.id()));
-        return CommandHandlerResult.accepted(
-                operator.id(),
-                "name %s, role %s",
-                operator.name(),
-                operator.access().text());
+        return acceptedFor(operator);
+    }
+
+    private static CommandHandlerResult acceptedFor(Operator operator) {
+        String role = operator.access().text();
+        return accepted(operator.id(), "name %s, role %s", operator.name(), role);
     }
 }

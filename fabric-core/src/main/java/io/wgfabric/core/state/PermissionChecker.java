@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
@@ -86,28 +89,23 @@ final class PermissionChecker {
                 : allowsManagers ? baseRequirement.allowingManagers() : baseRequirement;
         boolean bootstrap = command instanceof InternalCommand.BootstrapCluster;
         if (tx.cluster == null && !bootstrap) {
-            return CommandHandlerResult.rejected(
+            return rejected(
                     requirement.subject(), Reason.NOT_BOOTSTRAPPED, "there is no cluster yet: fabric server init");
         }
         if (isAllowed(tx, actor, requirement)) {
             CommandHandlerResult levelRejection = FeatureLevelHandler.validate(tx, requirement.subject(), command);
-            return levelRejection == null ? CommandHandlerResult.accepted(requirement.subject(), "") : levelRejection;
+            return levelRejection == null ? accepted(requirement.subject(), "") : levelRejection;
         }
-        return CommandHandlerResult.rejected(
-                requirement.subject(),
-                Reason.NOT_ALLOWED,
-                admitsManager
-                        ? "only an admin can admit managers, because managers hold the cluster's keys"
-                        : "permission denied: this credential is not allowed to perform this operation");
+        String message = admitsManager
+                ? "only an admin can admit managers, because managers hold the cluster's keys"
+                : "permission denied: this credential is not allowed to perform this operation";
+        return rejected(requirement.subject(), Reason.NOT_ALLOWED, message);
     }
 
     static CommandHandlerResult recordRejection(StateTransaction tx, InternalCommand.RecordRefusal command) {
         tx.events.add(new Event.RefusalRecorded());
-        return CommandHandlerResult.accepted(
-                command.subject(),
-                "rejected %s times: %s",
-                command.count(),
-                command.reason().slug());
+        String reason = command.reason().slug();
+        return accepted(command.subject(), "rejected %s times: %s", command.count(), reason);
     }
 
     private static boolean admitsManager(StateTransaction tx, Command command) {

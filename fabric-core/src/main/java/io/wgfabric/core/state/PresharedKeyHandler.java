@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
@@ -18,7 +21,6 @@ import java.util.TreeSet;
 public final class PresharedKeyHandler {
     private static final String PREFIX = "preshared-key-";
 
-    /** The maximum size of an encrypted PSK secret, in bytes. */
     private static final int MAX_BYTES = 8192;
 
     private PresharedKeyHandler() {}
@@ -30,36 +32,27 @@ public final class PresharedKeyHandler {
 
     static CommandHandlerResult set(StateTransaction tx, SetPresharedKeys command) {
         String subject = "pre-shared keys";
-        Cluster cluster = tx.cluster;
-        if (cluster == null) {
-            throw new IllegalStateException(
-                    "cluster is not bootstrapped; the permission check should have rejected this command");
-        }
+        Cluster cluster = tx.requireCluster();
         PresharedKeyState current = cluster.presharedKeys();
         Bytes secret = command.secret();
         boolean enable = secret != null;
         if (enable == current.on()) {
             tx.events.add(new Event.PresharedKeysSet(current));
-            return CommandHandlerResult.accepted(subject, enable ? "already enabled" : "already disabled");
+            return accepted(subject, enable ? "already enabled" : "already disabled");
         }
         int expectedGeneration = enable ? current.generation() + 1 : current.generation();
         if (command.generation() != expectedGeneration) {
-            return CommandHandlerResult.rejected(
-                    subject,
-                    Reason.SEALING_OUTDATED,
-                    "the pre-shared keys were changed concurrently and are at generation %s; retry the request",
-                    current.generation());
+            String template =
+                    "the pre-shared keys were changed concurrently and are at generation %s; retry the request";
+            return rejected(subject, Reason.SEALING_OUTDATED, template, current.generation());
         }
         if (secret != null) {
             if (command.sealing() != tx.sealing.generation()) {
-                return CommandHandlerResult.rejected(
-                        subject,
-                        Reason.SEALING_OUTDATED,
-                        "the sealing key was rotated concurrently; retry the request");
+                String message = "the sealing key was rotated concurrently; retry the request";
+                return rejected(subject, Reason.SEALING_OUTDATED, message);
             }
             if (secret.length() == 0 || secret.length() > MAX_BYTES) {
-                return CommandHandlerResult.rejected(
-                        subject, Reason.INVALID, "a secret must be 1 to %s bytes long", MAX_BYTES);
+                return rejected(subject, Reason.INVALID, "a secret must be 1 to %s bytes long", MAX_BYTES);
             }
             tx.secrets = tx.secrets.plus(secretName(expectedGeneration), secret);
         }
@@ -67,13 +60,10 @@ public final class PresharedKeyHandler {
         tx.cluster = cluster.withPresharedKeys(newState);
         deleteUnusedSecrets(tx);
         tx.events.add(new Event.PresharedKeysSet(newState));
-        return CommandHandlerResult.accepted(subject, enable ? "on, generation %s" : "off", expectedGeneration);
+        return accepted(subject, enable ? "on, generation %s" : "off", expectedGeneration);
     }
 
-    /**
-     * Returns a joining node's keys, set to use the active version (generation) of the PSK secret. Any generation that
-     * the node supplied is ignored.
-     */
+    /** Returns a joining node's keys, set to use the current version of the cluster's PSK secret. */
     static NodeKeys withActiveGeneration(StateTransaction tx, NodeKeys keys) {
         return keys.withGeneration(activeGeneration(tx));
     }
@@ -83,10 +73,7 @@ public final class PresharedKeyHandler {
         return tx.cluster == null ? 0 : tx.cluster.presharedKeys().activeGeneration();
     }
 
-    /**
-     * Deletes the PSK secrets that no node's WireGuard key uses anymore. Must be called after any change that can
-     * remove the last reference.
-     */
+    /** Deletes the PSK secrets that no WireGuard key uses. Call it after any change that can leave one unused. */
     static void deleteUnusedSecrets(StateTransaction tx) {
         TreeSet<String> unused = new TreeSet<>();
         for (String name : tx.secrets.tailMap(PREFIX).keySet()) {

@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Command.QuarantineNode;
 import io.wgfabric.api.Command.ReleaseNode;
 import io.wgfabric.api.Rejection.Reason;
@@ -16,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that quarantine and release nodes. */
 final class QuarantineHandler {
-    /** The status cause of a node whose quarantine has expired. */
     private static final Message EXPIRED_CAUSE = Message.of("quarantine expired");
 
     private static final Duration MIN_DURATION = Duration.ofSeconds(1);
@@ -34,24 +36,19 @@ final class QuarantineHandler {
         Duration period = command.period();
         if (period != null
                 && (period.compareTo(MIN_DURATION) < 0 || period.compareTo(Limits.MAX_QUARANTINE_DURATION) > 0)) {
-            return CommandHandlerResult.rejected(
-                    node.id(),
-                    Reason.INVALID,
-                    "the quarantine duration must be between 1 second and %s days",
-                    Limits.MAX_QUARANTINE_DURATION.toDays());
+            String template = "the quarantine duration must be between 1 second and %s days";
+            return rejected(node.id(), Reason.INVALID, template, Limits.MAX_QUARANTINE_DURATION.toDays());
         }
         if (node.isPending()) {
-            return CommandHandlerResult.rejected(
-                    node.id(),
-                    Reason.NODE_WRONG_STATE,
-                    "node %s is pending approval and cannot be quarantined; remove it instead",
-                    node.name());
+            String template = "node %s is pending approval and cannot be quarantined; remove it instead";
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
         }
         if (node.isQuarantined() && node.status().until() == null) {
-            return CommandHandlerResult.rejected(
+            String template = "node %s is already quarantined: %s";
+            return rejected(
                     node.id(),
                     Reason.NODE_WRONG_STATE,
-                    "node %s is already quarantined: %s",
+                    template,
                     node.name(),
                     node.status().cause());
         }
@@ -64,15 +61,13 @@ final class QuarantineHandler {
             KeyRotationHandler.resumeWaiting(tx);
         }
         return until == null
-                ? CommandHandlerResult.accepted(node.id(), "%s", command.reason())
-                : CommandHandlerResult.accepted(node.id(), "%s; until %s", command.reason(), until);
+                ? accepted(node.id(), "%s", command.reason())
+                : accepted(node.id(), "%s; until %s", command.reason(), until);
     }
 
     /**
-     * Indefinitely quarantines all nodes that joined with a token, including pending nodes and those with a timed
-     * quarantine. Costs O(k log n) for k of n nodes, plus a scan of all nodes if this aborts a key rotation.
-     *
-     * @return the detail text for the audit log
+     * Indefinitely quarantines all nodes that joined with a token, and returns the text for the audit log. Scans all
+     * nodes only if this aborts a key rotation.
      */
     static Message quarantineJoinedNodes(StateTransaction tx, Token token) {
         String reason = "its token " + token.id() + " was revoked";
@@ -109,16 +104,13 @@ final class QuarantineHandler {
             return NodeHandler.nodeNotFound(command.node());
         }
         if (!node.isQuarantined()) {
-            return CommandHandlerResult.rejected(
-                    node.id(),
-                    Reason.NODE_WRONG_STATE,
-                    node.isPending()
-                            ? "node %s is pending approval, not quarantined; use 'fabric node approve'"
-                            : "node %s is not quarantined",
-                    node.name());
+            String template = node.isPending()
+                    ? "node %s is pending approval, not quarantined; use 'fabric node approve'"
+                    : "node %s is not quarantined";
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name());
         }
         activate(tx, node, "released");
-        return CommandHandlerResult.accepted(node.id(), "");
+        return accepted(node.id(), "");
     }
 
     static CommandHandlerResult expire(StateTransaction tx, EndQuarantine command) {
@@ -129,16 +121,11 @@ final class QuarantineHandler {
         if (!node.isQuarantined()
                 || !command.until().equals(node.status().until())
                 || tx.time.isBefore(command.until())) {
-            return CommandHandlerResult.rejected(
-                    node.id(),
-                    Reason.NODE_WRONG_STATE,
-                    "node %s has no quarantine that expired at %s",
-                    node.name(),
-                    command.until());
+            String template = "node %s has no quarantine that expired at %s";
+            return rejected(node.id(), Reason.NODE_WRONG_STATE, template, node.name(), command.until());
         }
         activate(tx, node, tx.render(EXPIRED_CAUSE));
-        return CommandHandlerResult.accepted(
-                node.id(), "quarantined for: %s", node.status().cause());
+        return accepted(node.id(), "quarantined for: %s", node.status().cause());
     }
 
     /** Returns whether the node's status records an expired quarantine, in the wording of any feature level. */

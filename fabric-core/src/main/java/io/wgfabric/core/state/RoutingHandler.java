@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command.ApproveRoutes;
 import io.wgfabric.api.Command.SetHub;
@@ -14,6 +17,7 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeRouting;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.state.InternalCommand.OfferRoutes;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -37,36 +41,28 @@ final class RoutingHandler {
     private RoutingHandler() {}
 
     static CommandHandlerResult setMeshSettings(StateTransaction tx, SetMeshPolicy command) {
-        Cluster cluster = tx.cluster;
-        if (cluster == null) {
-            throw new IllegalStateException(
-                    "cluster is not bootstrapped; the permission check should have rejected this command");
-        }
+        Cluster cluster = tx.requireCluster();
         boolean hubTopology = command.policy().topology() == Topology.HUB;
         if (hubTopology && tx.nodes().values().stream().noneMatch(RoutingHandler::isHub)) {
-            return CommandHandlerResult.rejected(
-                    "mesh",
-                    Reason.INVALID,
-                    "the hub topology requires a hub; make a reachable node a hub with 'fabric node hub'");
+            String message = "the hub topology requires a hub; make a reachable node a hub with 'fabric node hub'";
+            return rejected("mesh", Reason.INVALID, message);
         }
         if (!hubTopology
                 && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.TENANTS)
                 && TenantHandler.hasAnyTenant(cluster)) {
-            return CommandHandlerResult.rejected(
-                    "mesh",
-                    Reason.INVALID,
-                    "the mesh topology would make tenants visible to each other;"
-                            + " remove their rules from the access policy first");
+            String message = "the mesh topology would make tenants visible to each other;"
+                    + " remove their rules from the access policy first";
+            return rejected("mesh", Reason.INVALID, message);
         }
         tx.cluster = cluster.withMeshSettings(command.policy());
         tx.events.add(new Event.MeshPolicySet(command.policy()));
-        return CommandHandlerResult.accepted(
+        Duration every = command.policy().rotateEvery();
+        Object schedule = every == null ? Message.of("on demand") : "every " + every.toSeconds() + " s";
+        return accepted(
                 "mesh",
                 "topology %s, keys rotated %s",
                 command.policy().topology().text(),
-                command.policy().rotateEvery() == null
-                        ? Message.of("on demand")
-                        : "every " + command.policy().rotateEvery().toSeconds() + " s");
+                schedule);
     }
 
     static CommandHandlerResult setHub(StateTransaction tx, SetHub command) {
@@ -75,26 +71,21 @@ final class RoutingHandler {
             return NodeHandler.nodeNotFound(command.node());
         }
         if (command.hub() && node.endpoints().addresses().isEmpty()) {
-            return CommandHandlerResult.rejected(
-                    node.id(),
-                    Reason.INVALID,
-                    "node %s cannot be a hub because it advertises no endpoint",
-                    node.name());
+            String template = "node %s cannot be a hub because it advertises no endpoint";
+            return rejected(node.id(), Reason.INVALID, template, node.name());
         }
         if (command.hub()
                 && FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
                 && !consentsToHubRole(tx, node, node.routing())) {
-            return CommandHandlerResult.rejected(
-                    node.id(),
-                    Reason.INVALID,
-                    "node %s has not offered to be a hub; run 'fabric peer advertise-routes hub' on that node",
-                    node.name());
+            String template =
+                    "node %s has not offered to be a hub; run 'fabric peer advertise-routes hub' on that node";
+            return rejected(node.id(), Reason.INVALID, template, node.name());
         }
         if (!command.hub() && isLastHub(tx, node)) {
             return lastHubRejection(node);
         }
         tx.updateNode(node.withRouting(node.routing().withHub(command.hub())));
-        return CommandHandlerResult.accepted(node.id(), command.hub() ? "hub role enabled" : "hub role disabled");
+        return accepted(node.id(), command.hub() ? "hub role enabled" : "hub role disabled");
     }
 
     static CommandHandlerResult bypass(StateTransaction tx, InternalCommand.BypassHub command) {
@@ -103,25 +94,18 @@ final class RoutingHandler {
             return NodeHandler.nodeNotFound(command.node());
         }
         tx.updateNode(node.withRouting(node.routing().withBypassed(command.bypassed())));
-        return CommandHandlerResult.accepted(
-                node.id(),
-                command.bypassed()
-                        ? "the hub's agent is unresponsive, so spokes use other hubs"
-                        : "spokes can use the hub again");
+        String message = command.bypassed()
+                ? "the hub's agent is unresponsive, so spokes use other hubs"
+                : "spokes can use the hub again";
+        return accepted(node.id(), message);
     }
 
     private static CommandHandlerResult lastHubRejection(Node node) {
-        return CommandHandlerResult.rejected(
-                node.id(),
-                Reason.INVALID,
-                "node %s is the last hub, and the hub topology requires one; add another hub first",
-                node.name());
+        String template = "node %s is the last hub, and the hub topology requires one; add another hub first";
+        return rejected(node.id(), Reason.INVALID, template, node.name());
     }
 
-    /**
-     * Returns whether the node's administrator has agreed to it being a hub, either by advertising a pool or by running
-     * a manager.
-     */
+    /** Returns whether a node has agreed to be a hub, by advertising an address pool or by being a manager. */
     private static boolean consentsToHubRole(StateTransaction tx, Node node, NodeRouting routing) {
         return node.isManager()
                 || pools(tx).stream().anyMatch(pool -> routing.offered().contains(pool));
@@ -150,7 +134,7 @@ final class RoutingHandler {
         }
         Message error = validateRoutes(tx, command.networks());
         if (error != null) {
-            return CommandHandlerResult.rejected(node.id(), Reason.INVALID, error);
+            return rejected(node.id(), Reason.INVALID, error);
         }
         NodeRouting routing = node.routing().withAdvertised(command.networks());
         boolean withdrewConsent = consentsToHubRole(tx, node, node.routing()) && !consentsToHubRole(tx, node, routing);
@@ -158,7 +142,7 @@ final class RoutingHandler {
             return lastHubRejection(node);
         }
         tx.updateNode(node.withRouting(withdrewConsent ? routing.withHub(false) : routing));
-        return CommandHandlerResult.accepted(node.id(), "advertises %s", command.networks());
+        return accepted(node.id(), "advertises %s", command.networks());
     }
 
     private static @Nullable Message validateRoutes(StateTransaction tx, List<Prefix> networks) {
@@ -196,7 +180,7 @@ final class RoutingHandler {
             return NodeHandler.nodeNotFound(command.node());
         }
         if (new TreeSet<>(command.networks()).size() < command.networks().size()) {
-            return CommandHandlerResult.rejected(node.id(), Reason.INVALID, "the list of routes contains a duplicate");
+            return rejected(node.id(), Reason.INVALID, "the list of routes contains a duplicate");
         }
         if (node.isDevice()) {
             // A device cannot advertise routes, so the operator's approval also advertises them.
@@ -204,7 +188,7 @@ final class RoutingHandler {
                     ? Message.of("a device cannot be an exit node, because it runs no agent")
                     : validateRoutes(tx, command.networks());
             if (error != null) {
-                return CommandHandlerResult.rejected(node.id(), Reason.INVALID, error);
+                return rejected(node.id(), Reason.INVALID, error);
             }
             node = node.withRouting(node.routing().withAdvertised(command.networks()));
         }
@@ -212,20 +196,16 @@ final class RoutingHandler {
         for (Prefix network : command.networks()) {
             if (FeatureLevelHandler.isAtLeast(tx, FeatureLevels.PRIVILEGE_SEPARATION)
                     && pools(tx).contains(network)) {
-                return CommandHandlerResult.rejected(
-                        node.id(),
-                        Reason.INVALID,
-                        "%s is an address pool of the cluster, not a subnet route;"
-                                + " to let %s relay traffic for other nodes, run 'fabric node hub %s'",
-                        network,
-                        node.name(),
-                        node.name());
+                String template = "%s is an address pool of the cluster, not a subnet route;"
+                        + " to let %s relay traffic for other nodes, run 'fabric node hub %s'";
+                return rejected(node.id(), Reason.INVALID, template, network, node.name(), node.name());
             }
             if (!node.routing().offered().contains(network)) {
-                return CommandHandlerResult.rejected(
+                String template = "node %s does not advertise %s; it advertises %s";
+                return rejected(
                         node.id(),
                         Reason.INVALID,
-                        "node %s does not advertise %s; it advertises %s",
+                        template,
                         node.name(),
                         network,
                         node.routing().offered());
@@ -239,7 +219,7 @@ final class RoutingHandler {
                         ? null
                         : checkOverlap(tx, network, other);
                 if (overlap != null) {
-                    return CommandHandlerResult.rejected(node.id(), Reason.ADDRESS_TAKEN, overlap);
+                    return rejected(node.id(), Reason.ADDRESS_TAKEN, overlap);
                 }
                 if (other.routing().activeRoutes().contains(network)) {
                     standby.add(network);
@@ -251,10 +231,9 @@ final class RoutingHandler {
             routing = routing.withActiveRoute(network, false);
         }
         tx.updateNode(node.withRouting(routing));
-        return CommandHandlerResult.accepted(node.id(), "routes %s", command.networks());
+        return accepted(node.id(), "routes %s", command.networks());
     }
 
-    /** Returns an error message if a route conflicts with another node's approved routes, otherwise null. */
     private static @Nullable Message checkOverlap(StateTransaction tx, Prefix network, Node other) {
         List<Prefix> approved = other.routing().approved();
         if (!FeatureLevelHandler.isAtLeast(tx, FeatureLevels.SITES)) {
@@ -295,7 +274,7 @@ final class RoutingHandler {
                 || !node.isActive()
                 || network.length() == 0
                 || !node.routing().approved().contains(network)) {
-            return CommandHandlerResult.rejected(
+            return rejected(
                     command.node(), Reason.NODE_WRONG_STATE, "the node is not a standby router for %s", network);
         }
         for (Node router : tx.nodes().values()) {
@@ -304,10 +283,9 @@ final class RoutingHandler {
                         router.routing().withActiveRoute(network, router.id().equals(node.id()))));
             }
         }
-        return CommandHandlerResult.accepted(node.id(), "active router for %s", network);
+        return accepted(node.id(), "active router for %s", network);
     }
 
-    /** Returns an approved subnet route that overlaps the given pool, or null if there is none. */
     static @Nullable Prefix findOverlappingRoute(StateTransaction tx, Prefix pool) {
         for (Node node : tx.nodes().values()) {
             for (Prefix network : node.routing().approved()) {

@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
@@ -17,7 +20,6 @@ import org.pcollections.TreePMap;
  * secret and wrap the new key for exactly the active managers.
  */
 final class SealingKeyHandler {
-    /** The maximum size of an encrypted secret or encrypted key, in bytes. */
     private static final int MAX_BYTES = 8192;
 
     private SealingKeyHandler() {}
@@ -26,19 +28,14 @@ final class SealingKeyHandler {
         String subject = "generation " + command.generation();
         int nextGeneration = tx.sealing.generation() + 1;
         if (command.generation() != nextGeneration) {
-            return CommandHandlerResult.rejected(
-                    subject,
-                    Reason.SEALING_OUTDATED,
-                    "the sealing key was rotated concurrently and is at generation %s; retry the request",
-                    tx.sealing.generation());
+            String template = "the sealing key was rotated concurrently and is at generation %s; retry the request";
+            return rejected(subject, Reason.SEALING_OUTDATED, template, tx.sealing.generation());
         }
         if (!command.secrets().keySet().equals(tx.secrets.keySet())
                 || !haveValidLengths(command.secrets().values())
                 || !haveValidLengths(command.wrapped().values())) {
-            return CommandHandlerResult.rejected(
-                    subject,
-                    Reason.INVALID,
-                    "a sealing key rotation must re-encrypt exactly the cluster's current secrets");
+            String message = "a sealing key rotation must re-encrypt exactly the cluster's current secrets";
+            return rejected(subject, Reason.INVALID, message);
         }
         TreeMap<NodeId, Node> managers = new TreeMap<>();
         for (Node node : tx.nodes().values()) {
@@ -48,23 +45,19 @@ final class SealingKeyHandler {
         }
         for (Node manager : managers.values()) {
             if (manager.services() == null || manager.services().key() == null) {
-                return CommandHandlerResult.rejected(
-                        subject,
-                        Reason.SEALING_OUTDATED,
-                        "manager %s has not published a key for receiving the sealing key; upgrade it to this version",
-                        manager.name());
+                String template =
+                        "manager %s has not published a key for receiving the sealing key; upgrade it to this version";
+                return rejected(subject, Reason.SEALING_OUTDATED, template, manager.name());
             }
         }
         if (!command.wrapped().keySet().equals(managers.keySet())) {
-            return CommandHandlerResult.rejected(
-                    subject,
-                    Reason.SEALING_OUTDATED,
-                    "the set of managers changed during the rotation; retry the request");
+            String message = "the set of managers changed during the rotation; retry the request";
+            return rejected(subject, Reason.SEALING_OUTDATED, message);
         }
         tx.secrets = TreePMap.from(command.secrets());
         tx.sealing = new SealingKeyState(nextGeneration, TreePMap.from(command.wrapped()));
         tx.events.add(new Event.SealingKeyRotated(nextGeneration));
-        return CommandHandlerResult.accepted(subject, "for %s managers", managers.size());
+        return accepted(subject, "for %s managers", managers.size());
     }
 
     /** Returns whether all values are non-null and of a valid length. A decoded command can contain null values. */

@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Command.RetireSigningKey;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
@@ -17,14 +20,11 @@ import org.jspecify.annotations.Nullable;
  * that has applied the previous step trusts what any other manager signs.
  */
 public final class SigningKeyHandler {
-    /** The maximum size of an encrypted private key, a public key or a certificate, in bytes. */
     private static final int MAX_BYTES = 8192;
 
     private SigningKeyHandler() {}
 
-    /**
-     * Returns the name under which a key is stored. Generation 1 has no suffix, for compatibility with existing states.
-     */
+    /** Returns the name under which a key is stored. Its first version has no suffix, for compatibility. */
     public static String keyName(SigningKeyType key, int generation) {
         return key.text() + "-key" + (generation == 1 ? "" : "-" + generation);
     }
@@ -47,11 +47,12 @@ public final class SigningKeyHandler {
         String subject = subject(command.key(), command.generation());
         SigningKeyGenerations generations = generationsOf(tx, command.key());
         if (!generations.isStable()) {
-            return CommandHandlerResult.rejected(
+            String template = "the rotation from key %s is still in progress;"
+                    + " see 'fabric key list', and finish it with 'fabric key retire %s'";
+            return rejected(
                     subject,
                     Reason.SIGNING_KEY_OUTDATED,
-                    "the rotation from key %s is still in progress;"
-                            + " see 'fabric key list', and finish it with 'fabric key retire %s'",
+                    template,
                     generations.oldest(),
                     command.key().text());
         }
@@ -59,18 +60,16 @@ public final class SigningKeyHandler {
             return outdated(subject, generations);
         }
         if (!hasNoConflictingRotation(tx, command.key())) {
-            return CommandHandlerResult.rejected(
-                    subject,
-                    Reason.SIGNING_KEY_OUTDATED,
-                    "the CA and the netmap signing key cannot be rotated at the same time; see 'fabric key list'");
+            String message =
+                    "the CA and the netmap signing key cannot be rotated at the same time; see 'fabric key list'";
+            return rejected(subject, Reason.SIGNING_KEY_OUTDATED, message);
         }
         if (command.sealing() != tx.sealing.generation()) {
-            return CommandHandlerResult.rejected(
+            return rejected(
                     subject, Reason.SEALING_OUTDATED, "the sealing key was rotated concurrently; retry the request");
         }
         if (!hasValidLength(command.secret()) || !hasValidLength(command.publicKey())) {
-            return CommandHandlerResult.rejected(
-                    subject, Reason.INVALID, "a key must be 1 to %s bytes long", MAX_BYTES);
+            return rejected(subject, Reason.INVALID, "a key must be 1 to %s bytes long", MAX_BYTES);
         }
         boolean isCa = command.key() == SigningKeyType.AUTHORITY;
         Bytes cross = command.cross();
@@ -78,19 +77,15 @@ public final class SigningKeyHandler {
         if (isCa
                 ? !hasValidLength(cross) || !hasValidLength(signer)
                 : cross != null || signer != null || command.signerOf() != 0) {
-            return CommandHandlerResult.rejected(
-                    subject,
-                    Reason.INVALID,
+            String message =
                     "the cross-signed and netmap signing certificates are required for a CA and not allowed for"
-                            + " other keys");
+                            + " other keys";
+            return rejected(subject, Reason.INVALID, message);
         }
-        if (isCa
-                && command.signerOf()
-                        != generationsOf(tx, SigningKeyType.CONFIG).used()) {
-            return CommandHandlerResult.rejected(
-                    subject,
-                    Reason.SIGNING_KEY_OUTDATED,
-                    "the netmap signing key was rotated concurrently; retry the request");
+        int signerGeneration = generationsOf(tx, SigningKeyType.CONFIG).used();
+        if (isCa && command.signerOf() != signerGeneration) {
+            String message = "the netmap signing key was rotated concurrently; retry the request";
+            return rejected(subject, Reason.SIGNING_KEY_OUTDATED, message);
         }
         if (cross != null && signer != null) {
             tx.publicKeys = tx.publicKeys
@@ -112,9 +107,8 @@ public final class SigningKeyHandler {
         }
         tx.secrets = tx.secrets.minus(keyName(command.key(), generations.used()));
         if (command.key() == SigningKeyType.AUTHORITY) {
-            String signer = keyName(
-                    SigningKeyType.CONFIG,
-                    generationsOf(tx, SigningKeyType.CONFIG).used());
+            int signerGeneration = generationsOf(tx, SigningKeyType.CONFIG).used();
+            String signer = keyName(SigningKeyType.CONFIG, signerGeneration);
             tx.publicKeys = tx.publicKeys
                     .plus(signer, requirePublicKey(tx, signerCertificateName(generations.newest())))
                     .minus(signerCertificateName(generations.newest()));
@@ -145,11 +139,10 @@ public final class SigningKeyHandler {
     /** Makes the new CA's certificate the cluster's CA certificate when the old CA is retired. */
     private static void replaceCa(StateTransaction tx, int generation) {
         String name = keyName(SigningKeyType.AUTHORITY, generation);
-        tx.cluster = Objects.requireNonNull(tx.cluster).withCaCertificate(requirePublicKey(tx, name));
+        tx.cluster = tx.requireCluster().withCaCertificate(requirePublicKey(tx, name));
         tx.publicKeys = tx.publicKeys.minus(name).minus(crossCertificateName(generation));
     }
 
-    /** Returns a public key or certificate that an earlier rotation step stored. */
     private static Bytes requirePublicKey(StateTransaction tx, String name) {
         return Objects.requireNonNull(tx.publicKeys.get(name), name);
     }
@@ -166,7 +159,7 @@ public final class SigningKeyHandler {
             StateTransaction tx, SigningKeyType key, SigningKeyGenerations updated, String subject, Message detail) {
         tx.signing = tx.signing.plus(key, updated);
         tx.events.add(new Event.SigningKeyChanged(key, updated));
-        return CommandHandlerResult.accepted(subject, detail);
+        return accepted(subject, detail);
     }
 
     private static SigningKeyGenerations generationsOf(StateTransaction tx, SigningKeyType key) {
@@ -174,7 +167,7 @@ public final class SigningKeyHandler {
     }
 
     private static CommandHandlerResult outdated(String subject, SigningKeyGenerations generations) {
-        return CommandHandlerResult.rejected(
+        return rejected(
                 subject,
                 Reason.SIGNING_KEY_OUTDATED,
                 "this step does not apply to that key generation (active %s, oldest %s, newest %s);"

@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
@@ -94,7 +95,12 @@ final class StateTransaction {
                 routineAudit);
     }
 
-    /** Renders a status or removal cause in the wording of the feature level before this command. */
+    /** Returns the cluster. Only the bootstrap command passes the permission check before there is one. */
+    Cluster requireCluster() {
+        return Objects.requireNonNull(cluster, "cluster is not bootstrapped");
+    }
+
+    /** Formats the reason for a node's status or removal, in the wording that applied before this command. */
     String render(Message cause) {
         return FabricStateMachine.render(initialState, cause);
     }
@@ -119,7 +125,6 @@ final class StateTransaction {
         events.add(new Event.NodeJoined(node.id()));
     }
 
-    /** Replaces the existing node that has the same ID. */
     void updateNode(Node node) {
         if (!nodes().containsKey(node.id())) {
             throw new IllegalStateException("cannot update a node that is not a cluster member");
@@ -128,11 +133,6 @@ final class StateTransaction {
         events.add(new Event.NodeChanged(node.id()));
     }
 
-    /**
-     * Removes a node, releases its addresses and records a tombstone.
-     *
-     * @param cause the human-readable reason
-     */
     void removeNode(Node node, String cause) {
         nodeTable = nodeTable.minus(node);
         secrets = secrets.minus(DeviceHandler.pskSecretName(node.id()));
@@ -150,10 +150,7 @@ final class StateTransaction {
         events.add(new Event.NodeLeft(node.id()));
     }
 
-    /**
-     * Returns the nodes that joined with a token as a persistent set with O(log n) updates. A decoded snapshot uses a
-     * different set type.
-     */
+    /** Returns the nodes that joined with a token as a persistent set, which a decoded snapshot does not use. */
     static TreePSet<NodeId> joinedNodes(Token token) {
         return token.nodes() instanceof TreePSet<NodeId> persistent ? persistent : TreePSet.from(token.nodes());
     }
@@ -161,9 +158,8 @@ final class StateTransaction {
     private void recordRemovedManager(NodeId manager) {
         removedManagers = removedManagers.plus(manager, revision);
         if (removedManagers.size() > Limits.MAX_REMOVED_MANAGERS) {
-            removedManagers =
-                    removedManagers.minus(Collections.min(removedManagers.entrySet(), Map.Entry.comparingByValue())
-                            .getKey());
+            var oldest = Collections.min(removedManagers.entrySet(), Map.Entry.comparingByValue());
+            removedManagers = removedManagers.minus(oldest.getKey());
         }
     }
 }

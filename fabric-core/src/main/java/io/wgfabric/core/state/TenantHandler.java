@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
@@ -12,12 +15,10 @@ import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.Selector;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 
 /** Handles the creation of tenants. A tenant has no state of its own: it consists of a tag and an ACL rule. */
 public final class TenantHandler {
-    /** The prefix of tenant tags. */
     public static final String TAG_PREFIX = "tenant:";
 
     private TenantHandler() {}
@@ -40,9 +41,9 @@ public final class TenantHandler {
         String tag = command.tag();
         Message error = TokenHandler.validate(Set.of(tag));
         if (error != null) {
-            return CommandHandlerResult.rejected("tenant", Reason.INVALID, error);
+            return rejected("tenant", Reason.INVALID, error);
         }
-        Cluster cluster = Objects.requireNonNull(tx.cluster);
+        Cluster cluster = tx.requireCluster();
         if (cluster.meshSettings().topology() != Topology.HUB) {
             MeshSettings hubSettings =
                     new MeshSettings(Topology.HUB, cluster.meshSettings().rotateEvery());
@@ -51,13 +52,13 @@ public final class TenantHandler {
         }
         List<AccessRule> rules = new ArrayList<>(rules(cluster));
         if (rules.contains(tenantRule(tag))) {
-            return CommandHandlerResult.accepted(tag, "the tenant already exists");
+            return accepted(tag, "the tenant already exists");
         }
         rules.add(tenantRule(tag));
         AccessPolicy current = cluster.accessPolicy().orElse(new AccessPolicy(null, List.of(), null));
         CommandHandlerResult result = AccessPolicyHandler.set(
                 tx, new Command.SetPolicy(new AccessPolicy(current.groups(), rules, current.tests())));
-        return result.isRejected() ? result : CommandHandlerResult.accepted(tag, "policy %s", result.message());
+        return result.isRejected() ? result : accepted(tag, "policy %s", result.message());
     }
 
     private static List<AccessRule> rules(Cluster cluster) {

@@ -1,5 +1,8 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.CommandHandlerResult.accepted;
+import static io.wgfabric.core.state.CommandHandlerResult.rejected;
+
 import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Rejection.Reason;
@@ -15,6 +18,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,39 +27,32 @@ import org.pcollections.TreePSet;
 
 /** Handles the creation, revocation and validation of join tokens. */
 final class TokenHandler {
-    private static final Instant MAX_NOT_BEFORE = CommandEnvelope.MAX_TIME;
 
     private TokenHandler() {}
 
     static CommandHandlerResult create(StateTransaction tx, CreateToken command) {
         Message error = validate(command);
         if (error != null) {
-            return CommandHandlerResult.rejected(command.token(), Reason.INVALID, error);
+            return rejected(command.token(), Reason.INVALID, error);
         }
-        Instant notBefore = command.notBefore() == null
-                ? tx.time.truncatedTo(ChronoUnit.SECONDS)
-                : command.notBefore().truncatedTo(ChronoUnit.SECONDS);
+        Instant notBefore =
+                Objects.requireNonNullElse(command.notBefore(), tx.time).truncatedTo(ChronoUnit.SECONDS);
         Instant expires = notBefore.plus(command.ttl());
         if (!expires.isAfter(tx.time)) {
-            return CommandHandlerResult.rejected(
-                    command.token(), Reason.INVALID, "the token's expiry time is in the past");
+            return rejected(command.token(), Reason.INVALID, "the token's expiry time is in the past");
         }
         if (tx.tokens.containsKey(command.token())) {
-            return CommandHandlerResult.rejected(
-                    command.token(), Reason.TOKEN_EXISTS, "this token ID already exists; create a new token");
+            return rejected(command.token(), Reason.TOKEN_EXISTS, "this token ID already exists; create a new token");
         }
         if (command.address() != null) {
             Message addressError = tx.addresses.checkAvailable(command.address(), null, command.token(), tx.time);
             if (addressError != null) {
-                return CommandHandlerResult.rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
+                return rejected(command.token(), Reason.ADDRESS_TAKEN, addressError);
             }
         }
         if (tx.tokens.size() >= Limits.MAX_TOKENS && !evictUnusableToken(tx)) {
-            return CommandHandlerResult.rejected(
-                    command.token(),
-                    Reason.LIMIT_REACHED,
-                    "the cluster has reached its limit of %s tokens; revoke unused tokens first",
-                    Limits.MAX_TOKENS);
+            String template = "the cluster has reached its limit of %s tokens; revoke unused tokens first";
+            return rejected(command.token(), Reason.LIMIT_REACHED, template, Limits.MAX_TOKENS);
         }
         if (command.address() != null) {
             tx.addresses = tx.addresses.holdForToken(command.address(), command.token(), expires);
@@ -78,7 +75,7 @@ final class TokenHandler {
                         command.approval(),
                         command.grace()));
         tx.events.add(new Event.TokenCreated(command.token()));
-        return CommandHandlerResult.accepted(
+        return accepted(
                 command.token(),
                 "role %s, uses %s, expires %s%s",
                 command.role().text(),
@@ -87,7 +84,6 @@ final class TokenHandler {
                 command.approval() == null ? "" : Message.of(", approval required"));
     }
 
-    /** Returns an error message if the tags are invalid, otherwise null. */
     static @Nullable Message validate(Set<String> tags) {
         if (tags.size() > Limits.MAX_TAGS) {
             return Message.of("a token or node can have at most %s tags", Limits.MAX_TAGS);
@@ -105,7 +101,7 @@ final class TokenHandler {
     private static @Nullable Message validate(CreateToken command) {
         Duration ttl = command.ttl();
         Instant notBefore = command.notBefore();
-        if (notBefore != null && (notBefore.isBefore(Instant.EPOCH) || notBefore.isAfter(MAX_NOT_BEFORE))) {
+        if (notBefore != null && (notBefore.isBefore(Instant.EPOCH) || notBefore.isAfter(CommandEnvelope.MAX_TIME))) {
             return Message.of("a token's start time must be between 1970 and 2200");
         }
         if (ttl.compareTo(Limits.MIN_TOKEN_TTL) < 0 || ttl.compareTo(Limits.MAX_TOKEN_TTL) > 0) {
@@ -141,33 +137,30 @@ final class TokenHandler {
         return null;
     }
 
-    /**
-     * Evicts one unusable token that has no nodes, and returns whether there was one. Runs in O(n), but only when the
-     * table is full.
-     */
+    /** Evicts one unusable join token that has no nodes, and returns whether there was one. */
     private static boolean evictUnusableToken(StateTransaction tx) {
         Optional<Token> unusable = tx.tokens.values().stream()
-                .filter(token -> token.nodes().isEmpty())
-                .filter(token -> token.stateAt(tx.time) != Token.State.VALID
-                        && token.stateAt(tx.time) != Token.State.NOT_YET_VALID)
+                .filter(token -> token.nodes().isEmpty() && !isUsable(tx, token))
                 .findFirst();
         unusable.ifPresent(token -> tx.tokens = tx.tokens.minus(token.id()));
         return unusable.isPresent();
     }
 
+    private static boolean isUsable(StateTransaction tx, Token token) {
+        Token.State state = token.stateAt(tx.time);
+        return state == Token.State.VALID || state == Token.State.NOT_YET_VALID;
+    }
+
     static CommandHandlerResult revoke(StateTransaction tx, RevokeToken command) {
         Token token = tx.tokens.get(command.token());
         if (token == null) {
-            return CommandHandlerResult.rejected(
-                    command.token(),
-                    Reason.TOKEN_UNKNOWN,
-                    "token %s not found; see 'fabric token list'",
-                    command.token());
+            String template = "token %s not found; see 'fabric token list'";
+            return rejected(command.token(), Reason.TOKEN_UNKNOWN, template, command.token());
         }
         token = markRevoked(tx, token);
         Message cascadeDetail = command.cascade() ? QuarantineHandler.quarantineJoinedNodes(tx, token) : Message.of("");
         tx.events.add(new Event.TokenRevoked(token.id()));
-        return CommandHandlerResult.accepted(token.id(), cascadeDetail);
+        return accepted(token.id(), cascadeDetail);
     }
 
     private static Token markRevoked(StateTransaction tx, Token token) {
@@ -188,9 +181,7 @@ final class TokenHandler {
      */
     static int revokeCreatedUpTo(StateTransaction tx, Instant time) {
         List<Token> affected = tx.tokens.values().stream()
-                .filter(token -> !token.created().isAfter(time))
-                .filter(token -> token.stateAt(tx.time) == Token.State.VALID
-                        || token.stateAt(tx.time) == Token.State.NOT_YET_VALID)
+                .filter(token -> !token.created().isAfter(time) && isUsable(tx, token))
                 .toList();
         for (Token token : affected) {
             tx.events.add(new Event.TokenRevoked(markRevoked(tx, token).id()));
@@ -202,17 +193,15 @@ final class TokenHandler {
     static @Nullable CommandHandlerResult validate(StateTransaction tx, TokenId id, Role role) {
         Token token = tx.tokens.get(id);
         if (token == null) {
-            return CommandHandlerResult.rejected(
+            return rejected(
                     id, Reason.TOKEN_UNKNOWN, "token %s not found in this cluster; ask an operator for a new one", id);
         }
         String hint = "; ask for a new one: fabric token create --role " + role.text();
         return switch (token.stateAt(tx.time)) {
-            case REVOKED -> CommandHandlerResult.rejected(id, Reason.TOKEN_REVOKED, "token %s was revoked%s", id, hint);
-            case EXPIRED ->
-                CommandHandlerResult.rejected(
-                        id, Reason.TOKEN_EXPIRED, "token %s expired at %s%s", id, token.expires(), hint);
+            case REVOKED -> rejected(id, Reason.TOKEN_REVOKED, "token %s was revoked%s", id, hint);
+            case EXPIRED -> rejected(id, Reason.TOKEN_EXPIRED, "token %s expired at %s%s", id, token.expires(), hint);
             case USED_UP ->
-                CommandHandlerResult.rejected(
+                rejected(
                         id,
                         Reason.TOKEN_USED_UP,
                         "token %s has reached its usage limit of %s%s",
@@ -220,19 +209,14 @@ final class TokenHandler {
                         token.uses(),
                         hint);
             case NOT_YET_VALID ->
-                CommandHandlerResult.rejected(
-                        id, Reason.TOKEN_NOT_YET_VALID, "token %s is not valid until %s", id, token.notBefore());
-            case VALID ->
-                token.role() == role
+                rejected(id, Reason.TOKEN_NOT_YET_VALID, "token %s is not valid until %s", id, token.notBefore());
+            case VALID -> {
+                String template = "token %s is for role %s, not %s%s";
+                String tokenRole = token.role().text();
+                yield token.role() == role
                         ? null
-                        : CommandHandlerResult.rejected(
-                                id,
-                                Reason.TOKEN_WRONG_ROLE,
-                                "token %s is for role %s, not %s%s",
-                                id,
-                                token.role().text(),
-                                role.text(),
-                                hint);
+                        : rejected(id, Reason.TOKEN_WRONG_ROLE, template, id, tokenRole, role.text(), hint);
+            }
         };
     }
 }

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
 import java.util.Set;
@@ -20,9 +21,9 @@ import java.util.Set;
  * readable only by their owner, except those written by {@link #writePublic}.
  */
 public final class AtomicFiles {
-    private static final String OWNER_DIRECTORY = "rwx------";
-    private static final String OWNER_FILE = "rw-------";
-    private static final String PUBLIC_FILE = "rw-r--r--";
+    private static final Set<PosixFilePermission> OWNER_DIRECTORY = PosixFilePermissions.fromString("rwx------");
+    private static final Set<PosixFilePermission> OWNER_FILE = PosixFilePermissions.fromString("rw-------");
+    private static final Set<PosixFilePermission> PUBLIC_FILE = PosixFilePermissions.fromString("rw-r--r--");
 
     private AtomicFiles() {}
 
@@ -30,9 +31,7 @@ public final class AtomicFiles {
     public static void createDirectory(Path directory) throws IOException {
         try {
             if (!Files.isDirectory(directory)) {
-                Files.createDirectories(
-                        directory,
-                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(OWNER_DIRECTORY)));
+                Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_DIRECTORY));
             }
         } catch (IOException e) {
             throw withHint(directory, e);
@@ -45,10 +44,7 @@ public final class AtomicFiles {
         try {
             Files.deleteIfExists(tempFile);
             Set<StandardOpenOption> options = EnumSet.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-            try (FileChannel channel = FileChannel.open(
-                    tempFile,
-                    options,
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(OWNER_FILE)))) {
+            try (var channel = FileChannel.open(tempFile, options, PosixFilePermissions.asFileAttribute(OWNER_FILE))) {
                 ByteBuffer buffer = ByteBuffer.wrap(bytes);
                 while (buffer.hasRemaining()) {
                     channel.write(buffer);
@@ -73,19 +69,15 @@ public final class AtomicFiles {
         }
     }
 
-    /**
-     * Atomically writes the text to a world-readable file (mode 0644). Does not sync, so use it only for files that are
-     * rewritten frequently.
-     */
+    /** Atomically writes a world-readable file (mode 0644). Does not sync, so use it only for often rewritten files. */
     public static void writePublic(Path file, String text) throws IOException {
         Path tempFile = file.resolveSibling(file.getFileName() + ".new");
         try {
             Files.deleteIfExists(tempFile);
             Files.writeString(tempFile, text, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-            // Set the mode explicitly to override the umask. Do not follow links, in case the file was replaced with a
-            // symlink.
+            // Override the umask. Do not follow links, in case the file was replaced with a symlink.
             Files.getFileAttributeView(tempFile, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
-                    .setPermissions(PosixFilePermissions.fromString(PUBLIC_FILE));
+                    .setPermissions(PUBLIC_FILE);
             Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
             Files.deleteIfExists(tempFile);
@@ -95,17 +87,13 @@ public final class AtomicFiles {
 
     /** Wraps the exception with a one-line message that names the file and suggests a fix. */
     private static IOException withHint(Path path, IOException e) {
+        String alternative = ", or use --data to choose another directory";
         if (e instanceof AccessDeniedException) {
-            return new IOException(
-                    "cannot write " + path
-                            + ": permission denied; run as its owner, or use --data to choose another directory",
-                    e);
+            return new IOException("cannot write " + path + ": permission denied; run as its owner" + alternative, e);
         }
         String detail = e instanceof FileSystemException fs ? fs.getReason() : e.getMessage();
         String reason = detail == null ? e.getClass().getSimpleName() : detail;
         String hint = reason.contains("No space") || reason.contains("quota") ? "free up disk space" : "fix the error";
-        return new IOException(
-                "cannot write " + path + ": " + reason + "; " + hint + ", or use --data to choose another directory",
-                e);
+        return new IOException("cannot write " + path + ": " + reason + "; " + hint + alternative, e);
     }
 }

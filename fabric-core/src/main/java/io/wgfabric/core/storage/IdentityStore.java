@@ -60,11 +60,7 @@ public final class IdentityStore {
         return directory.exists(NodeFile.IDENTITY);
     }
 
-    /**
-     * Returns the node's identity.
-     *
-     * @throws IOException if the node has not joined or its files cannot be read
-     */
+    /** Returns the node's identity. Throws if the node has not joined or its files cannot be read. */
     public Identity identity() throws IOException {
         if (!hasJoined()) {
             Path path = directory.path();
@@ -96,7 +92,6 @@ public final class IdentityStore {
         return certificate.get();
     }
 
-    /** Returns the CA certificates that the node trusts. */
     public TrustBundle trustBundle() throws IOException {
         return trustBundle.get();
     }
@@ -118,7 +113,6 @@ public final class IdentityStore {
         }
     }
 
-    /** Replaces the trust bundle. */
     public synchronized void saveTrustBundle(TrustBundle trustBundle) throws IOException {
         directory.write(NodeFile.TRUST_BUNDLE, trustBundle.entries().toArray(CaCertificate[]::new));
     }
@@ -130,7 +124,6 @@ public final class IdentityStore {
         }
     }
 
-    /** Stores a DER-encoded certificate for the TLS key. */
     public void saveCertificate(Bytes certificate) throws IOException {
         directory.writeBytes(NodeFile.TLS_CERTIFICATE, certificate.toArray());
     }

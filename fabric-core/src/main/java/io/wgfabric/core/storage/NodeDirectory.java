@@ -17,7 +17,6 @@ import tools.jackson.core.JacksonException;
 public record NodeDirectory(Path path) {
     private static final Logger LOGGER = System.getLogger(NodeDirectory.class.getName());
 
-    /** Creates the directory unless it exists. */
     public void create() throws IOException {
         AtomicFiles.createDirectory(path);
     }
@@ -80,10 +79,7 @@ public record NodeDirectory(Path path) {
         }
     }
 
-    /**
-     * Deletes all of the node's files after it was rejected or has left. Keeps unrelated files, and the directory
-     * itself if it cannot be deleted, such as a mount point.
-     */
+    /** Deletes all of the node's files, and also the directory if it is then empty and not a mount point. */
     public void erase() throws IOException {
         clear();
         try (var remaining = Files.list(path)) {
@@ -100,7 +96,6 @@ public record NodeDirectory(Path path) {
         }
     }
 
-    /** Returns the exception that reports a file with invalid contents. */
     public IOException corruptFile(NodeFile file, Exception cause) {
         return new IOException(
                 resolve(file) + " is corrupt; restore it from a backup, or delete the data directory and join again",

@@ -31,7 +31,6 @@ public enum NodeFile {
         this.fileName = fileName;
     }
 
-    /** Returns the path of this file in a node's directory. */
     public Path in(Path directory) {
         return directory.resolve(fileName);
     }

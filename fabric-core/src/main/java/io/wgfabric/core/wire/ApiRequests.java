@@ -76,11 +76,7 @@ public final class ApiRequests {
         }
     }
 
-    /**
-     * The body of {@code POST /v1/nodes/ID/quarantine}.
-     *
-     * @param seconds the quarantine duration; by default, until the node is released
-     */
+    /** The body of {@code POST /v1/nodes/ID/quarantine}. Without a duration, it lasts until the node is released. */
     public record QuarantineRequest(String reason, @Nullable Long seconds) {}
 
     /** The body of {@code PUT /v1/nodes/ID/hub}. */
@@ -100,10 +96,7 @@ public final class ApiRequests {
         }
     }
 
-    /**
-     * The body of {@code PUT /v1/nodes/ID/routes} and {@code /offered-routes}, which replace all of the node's subnet
-     * routes.
-     */
+    /** The body of {@code PUT /v1/nodes/ID/routes} and {@code /offered-routes}; it replaces all subnet routes. */
     public record SetRoutesRequest(List<Prefix> networks) {
         public SetRoutesRequest {
             networks = List.copyOf(networks);
@@ -122,11 +115,7 @@ public final class ApiRequests {
             @Nullable String name,
             @Nullable String access,
             @Nullable Bytes secretHash) {
-        /**
-         * Converts this request to an operator.
-         *
-         * @throws IllegalArgumentException if a field is missing or invalid
-         */
+        /** Converts this request. Throws {@link IllegalArgumentException} if a field is missing or invalid. */
         public Operator operator() {
             if (id == null || name == null || access == null || secretHash == null) {
                 throw new IllegalArgumentException(
@@ -154,16 +143,12 @@ public final class ApiRequests {
         public static IdentityProviderSettings of(IdentityProvider provider) {
             Map<String, String> roles = new TreeMap<>();
             provider.roles().forEach((group, access) -> roles.put(group, access.text()));
+            int recheck = (int) provider.recheck().toSeconds();
             return new IdentityProviderSettings(
-                    provider.issuer(), provider.client(), roles, provider.scopes(), provider.groupsClaim(), (int)
-                            provider.recheck().toSeconds());
+                    provider.issuer(), provider.client(), roles, provider.scopes(), provider.groupsClaim(), recheck);
         }
 
-        /**
-         * Converts this request to identity provider settings.
-         *
-         * @throws IllegalArgumentException if a field is missing or invalid
-         */
+        /** Converts these settings. Throws {@link IllegalArgumentException} if a field is missing or invalid. */
         public IdentityProvider provider() {
             if (issuer == null
                     || client == null
@@ -205,10 +190,6 @@ public final class ApiRequests {
         }
     }
 
-    /**
-     * The body of {@code POST /v1/signing-keys/{key}/retire}.
-     *
-     * @param generation the generation of the old key, so that a retry cannot retire the next one
-     */
+    /** The body of {@code POST /v1/signing-keys/{key}/retire}. It names the old key so that retries are safe. */
     public record RetireKeyRequest(@Nullable Integer generation) {}
 }

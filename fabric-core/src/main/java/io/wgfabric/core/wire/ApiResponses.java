@@ -17,22 +17,14 @@ import org.jspecify.annotations.Nullable;
 public final class ApiResponses {
     private ApiResponses() {}
 
-    /**
-     * The response to {@code GET /v1/dns}.
-     *
-     * @param domain the suffix of every name
-     */
+    /** The response to {@code GET /v1/dns}. */
     public record DnsResponse(
             String domain,
             List<DnsNameInfo> names,
             List<DnsSettings.Upstream> upstreams,
             @Nullable Boolean stale) {}
 
-    /**
-     * A DNS name in the cluster's domain.
-     *
-     * @param node whether it is a node's own name
-     */
+    /** A DNS name in the cluster's domain: a node's own name if {@code node}, otherwise a custom record. */
     public record DnsNameInfo(NodeName name, String type, String target, boolean node) {}
 
     /**
@@ -84,18 +76,10 @@ public final class ApiResponses {
             List<UnfilteredNode> unfiltered,
             @Nullable Boolean stale) {}
 
-    /**
-     * A node that does not enforce the access policy.
-     *
-     * @param why the reason
-     */
+    /** A node that does not enforce the access policy, and the reason. */
     public record UnfilteredNode(NodeName name, String why) {}
 
-    /**
-     * One version of the access policy.
-     *
-     * @param rules the number of rules; absent if there was no policy and all traffic was allowed
-     */
+    /** One version of the access policy. The rule count and policy are absent if all traffic was allowed. */
     public record PolicyVersionInfo(
             int version,
             Instant since,
@@ -154,19 +138,11 @@ public final class ApiResponses {
             @Nullable IdentityProviderInfo provider,
             @Nullable String authorization) {}
 
-    /**
-     * The public part of the identity provider settings.
-     *
-     * @param loginCommand the command for signing in from a terminal
-     */
+    /** The public part of the identity provider settings, and the command for signing in from a terminal. */
     public record IdentityProviderInfo(
             String issuer, String client, List<String> scopes, long recheckSeconds, String loginCommand) {}
 
-    /**
-     * The response with the identity provider settings.
-     *
-     * @param provider absent if the cluster has none
-     */
+    /** The response with the identity provider settings, which are absent if the cluster has none. */
     public record IdentityProviderResponse(ApiRequests.@Nullable IdentityProviderSettings provider) {}
 
     /** A single-use link for signing in to one manager's web UI. */
@@ -194,11 +170,7 @@ public final class ApiResponses {
 
     public record HealthResponse(String status) {}
 
-    /**
-     * The response to a rotation of the key that encrypts the cluster's secrets.
-     *
-     * @param managers the managers that have the new key
-     */
+    /** The response to rotating the key that encrypts the cluster's secrets: its version and who has received it. */
     public record SealingKeyRotationResponse(int generation, List<NodeId> managers) {}
 
     /**

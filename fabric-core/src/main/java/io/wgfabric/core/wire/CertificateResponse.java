@@ -4,10 +4,5 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.core.crypto.CaCertificate;
 import java.util.List;
 
-/**
- * The response to a certificate renewal request.
- *
- * @param certificate the new node certificate, in DER
- * @param authorities the cluster's CAs, the active one first, in case the node missed a CA rotation
- */
+/** A node's renewed certificate in DER, with the cluster's CAs (active one first) in case it missed a rotation. */
 public record CertificateResponse(Bytes certificate, List<CaCertificate> authorities) {}

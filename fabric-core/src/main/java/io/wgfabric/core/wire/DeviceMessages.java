@@ -11,10 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Request and response bodies of the API for devices (WireGuard clients that run no agent). Their {@code toString}
- * methods omit secrets.
- */
+/** API messages for devices (WireGuard clients that run no agent). Their {@code toString} methods omit secrets. */
 public final class DeviceMessages {
     private DeviceMessages() {}
 
@@ -55,12 +52,7 @@ public final class DeviceMessages {
         }
     }
 
-    /**
-     * A device's WireGuard configuration, without its private key.
-     *
-     * @param domain the cluster's DNS domain
-     * @param allowedIps the prefixes that the device routes to the gateways
-     */
+    /** A device's WireGuard configuration, without its private key. */
     public record DeviceConfig(
             NodeId id,
             NodeName name,
@@ -112,11 +104,7 @@ public final class DeviceMessages {
         }
     }
 
-    /**
-     * The gateway nodes and their shared settings.
-     *
-     * @param shared absent if the cluster has never had a gateway
-     */
+    /** The nodes through which devices connect, and their shared settings (absent if there never was a gateway). */
     public record GatewayList(
             List<NodeName> nodes, @Nullable GatewaySettings shared) {}
 
@@ -175,11 +163,7 @@ public final class DeviceMessages {
         }
     }
 
-    /**
-     * The keys and port of a gateway's WireGuard interface for devices.
-     *
-     * @param devices all devices, including those without a PSK
-     */
+    /** The keys and port of a gateway's WireGuard interface for devices. Lists devices without a PSK too. */
     public record GatewayKeys(Bytes privateKey, int port, List<DeviceKey> devices) {
         public GatewayKeys {
             requireKey(privateKey);
@@ -192,11 +176,7 @@ public final class DeviceMessages {
         }
     }
 
-    /**
-     * The WireGuard pre-shared key (PSK) of one device.
-     *
-     * @param presharedKey absent if the device has no PSK
-     */
+    /** The WireGuard pre-shared key (PSK) of one device, if it has one. */
     public record DeviceKey(NodeId device, @Nullable Bytes presharedKey) {
         @Override
         public String toString() {

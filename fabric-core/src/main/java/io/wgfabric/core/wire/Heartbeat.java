@@ -46,37 +46,24 @@ public record Heartbeat(
         @Nullable List<TunnelReport> pairs,
         @Nullable String open,
         @Nullable ForwardingReport carrying) {
-    /**
-     * The HTTP header that carries an agent process's instance ID, which managers use to detect cloned hosts. Each
-     * process chooses its own ID.
-     */
+    /** The HTTP header with the ID that each agent process chooses, which lets managers detect cloned hosts. */
     public static final String PROGRAM_HEADER = "Fabric-Program";
 
     /** The value reported as the WireGuard {@link #backend} by a node that has no WireGuard interface. */
     public static final String NO_TUNNEL = "none";
 
-    /**
-     * The maximum number of peers that a heartbeat lists as awaiting a handshake ({@link #awaits}). The limit keeps
-     * heartbeats small during an outage.
-     */
+    /** The most peers that a heartbeat lists as awaiting a handshake, to keep it small during an outage. */
     public static final int MAX_AWAITED = 64;
 
-    /**
-     * The maximum number of per-tunnel status reports ({@link #pairs}) in one heartbeat. The limit keeps heartbeats
-     * small.
-     */
+    /** The maximum number of per-tunnel status reports in one heartbeat. */
     public static final int MAX_PAIRS = 32;
 
     private static final int MAX_LENGTH = 64;
 
-    /**
-     * The maximum length of the text that explains why a node does not enforce the access policy. It limits
-     * {@link #open}, in characters.
-     */
+    /** The maximum length, in characters, of a node's explanation of why it does not enforce the access policy. */
     public static final int MAX_REASON_LENGTH = 256;
 
-    /** The length of a SHA-256 digest. */
-    private static final int DIGEST_BYTES = 32;
+    private static final int SHA256_BYTES = 32;
 
     /**
      * Traffic statistics aggregated over all of a node's tunnels.
@@ -129,8 +116,8 @@ public record Heartbeat(
     public Heartbeat {
         Objects.requireNonNull(applied);
         Objects.requireNonNull(settled);
-        if ((digest != null && digest.length() != DIGEST_BYTES) || (refused != null && refused < 0)) {
-            throw new IllegalArgumentException("invalid heartbeat: the netmap digest is not " + DIGEST_BYTES
+        if ((digest != null && digest.length() != SHA256_BYTES) || (refused != null && refused < 0)) {
+            throw new IllegalArgumentException("invalid heartbeat: the netmap digest is not " + SHA256_BYTES
                     + " bytes long, or the count of rejected netmaps is negative");
         }
         if (version.length() > MAX_LENGTH || backend.length() > MAX_LENGTH || peers < 0 || epoch < 0) {
@@ -152,12 +139,10 @@ public record Heartbeat(
         pairs = pairs == null ? null : List.copyOf(pairs);
     }
 
-    /** Creates a heartbeat that omits traffic statistics, per-tunnel reports and the issuing CA's version. */
     public Heartbeat(long epoch, Revision applied, Revision settled, String version, String backend, int peers) {
         this(epoch, applied, settled, version, backend, peers, null, null);
     }
 
-    /** Creates a heartbeat without a netmap digest. */
     public Heartbeat(
             long epoch,
             Revision applied,
@@ -170,7 +155,6 @@ public record Heartbeat(
         this(epoch, applied, settled, version, backend, peers, traffic, authority, null, null, null, null);
     }
 
-    /** Creates the heartbeat of a node that enforces the access policy. */
     public Heartbeat(
             long epoch,
             Revision applied,
@@ -203,10 +187,7 @@ public record Heartbeat(
         return !new StateVersion(epoch, settled).isBefore(target);
     }
 
-    /**
-     * Returns whether all of the node's tunnels to online peers have converged on the given state version. Tunnels to
-     * offline nodes catch up later.
-     */
+    /** Returns whether a node's tunnels have converged on the given state version, ignoring offline peers. */
     public boolean isConvergedAt(StateVersion target, Predicate<NodeId> isOffline) {
         boolean convergedWithOnline = awaits != null
                 && !awaits.isEmpty()
@@ -215,10 +196,6 @@ public record Heartbeat(
         return convergedWithOnline || isConvergedAt(target);
     }
 
-    /**
-     * Returns a copy of this heartbeat without the report on traffic forwarding. Used for a node from which no report
-     * was requested.
-     */
     public Heartbeat withoutForwardingReport() {
         return new Heartbeat(
                 epoch, applied, settled, version, backend, peers, traffic, authority, digest, refused, awaits, pairs,

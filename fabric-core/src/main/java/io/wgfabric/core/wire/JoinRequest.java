@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * The body of {@code POST /v1/join}, which admits a node in a single request. A retry with the same request ID and
  * keys, including the TLS key, returns the same result without consuming another token use.
  *
- * @param token the join token
  * @param certificateRequest a DER-encoded PKCS #10 CSR for the node's TLS key
  * @param services the service addresses of a joining manager; null for a peer
  */

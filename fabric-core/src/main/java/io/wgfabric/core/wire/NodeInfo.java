@@ -66,10 +66,7 @@ public record NodeInfo(
             String cause,
             @Nullable Instant statusUntil,
             @Nullable String by) {
-        /**
-         * The text that starts a node's status explanation when two hosts use copies of its data directory. The
-         * suggested fix follows a colon.
-         */
+        /** The start of a node's status explanation when two hosts use copies of its data directory. */
         public static final String CLONED_CAUSE_PREFIX = "runs in two places";
 
         public NodeStatus {
@@ -111,11 +108,7 @@ public record NodeInfo(
         }
     }
 
-    /**
-     * How and when a node joined.
-     *
-     * @param graceSeconds how long an ephemeral node may be offline before it is removed
-     */
+    /** How and when a node joined. An ephemeral node is removed once it has been offline for {@code graceSeconds}. */
     public record JoinInfo(
             SortedSet<String> tags,
             boolean ephemeral,

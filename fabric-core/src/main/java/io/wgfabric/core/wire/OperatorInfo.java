@@ -3,11 +3,7 @@ package io.wgfabric.core.wire;
 import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.security.Operator;
 
-/**
- * The non-secret details of an operator (a user of the management API).
- *
- * @param access {@code viewer}, {@code operator} or {@code admin}
- */
+/** An API user's ID, name and access level ({@code viewer}, {@code operator} or {@code admin}). */
 public record OperatorInfo(OperatorId id, String name, String access) {
 
     public static OperatorInfo of(Operator operator) {

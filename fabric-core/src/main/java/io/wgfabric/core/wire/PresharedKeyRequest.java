@@ -6,11 +6,7 @@ import io.wgfabric.api.net.PublicKey;
 import java.util.List;
 import java.util.Objects;
 
-/**
- * A node's request for the PSKs of its tunnels.
- *
- * @param pairs at most {@link Limits#MAX_PSKS_PER_REQUEST} pairs
- */
+/** A node's request for the pre-shared keys of at most {@link Limits#MAX_PSKS_PER_REQUEST} tunnels. */
 public record PresharedKeyRequest(List<PeerPair> pairs) {
 
     /**

@@ -10,11 +10,7 @@ import java.util.List;
  */
 public record PresharedKeyResponse(List<IssuedKey> keys) {
 
-    /**
-     * The pre-shared key (PSK) that a manager issued for one tunnel.
-     *
-     * @param key the 32-byte PSK
-     */
+    /** The 32-byte pre-shared key (PSK) that a manager issued for one tunnel. */
     public record IssuedKey(PresharedKeyRequest.PeerPair pair, Bytes key) {
         @Override
         public String toString() {

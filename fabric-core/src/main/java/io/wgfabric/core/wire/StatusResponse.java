@@ -46,7 +46,6 @@ public record StatusResponse(
         @Nullable ClusterTimeInfo time,
         String version) {
 
-    /** A manager's ID and name. */
     public record ManagerRef(NodeId id, NodeName name) {}
 
     /**

@@ -7,6 +7,7 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Token;
 import java.time.Instant;
 import java.util.Comparator;
@@ -59,11 +60,7 @@ public record TokenInfo(
                 token.grace() == null ? null : token.grace().toSeconds());
     }
 
-    /**
-     * A node that joined with the token.
-     *
-     * @param removed when it was removed; absent for a current member
-     */
+    /** A node that joined with a token, and when it was removed, unless it is still a member. */
     public record JoinedNode(
             NodeId id,
             NodeName name,
@@ -72,20 +69,19 @@ public record TokenInfo(
 
     /** Returns this token with the nodes that used it, in join order. */
     public TokenDetails withJoinedNodes(FabricView view, @Nullable Boolean stale) {
-        List<JoinedNode> joinedNodes = Stream.concat(
-                        nodes.stream()
-                                .flatMap(node -> view.node(node).stream())
-                                .map(node -> new JoinedNode(node.id(), node.name(), node.joined(), null)),
-                        view.removedNodes().stream()
-                                .filter(tombstone -> id.equals(tombstone.node().token()))
-                                .map(tombstone -> new JoinedNode(
-                                        tombstone.id(),
-                                        tombstone.node().name(),
-                                        tombstone.node().joined(),
-                                        tombstone.removed())))
+        Stream<JoinedNode> current =
+                nodes.stream().flatMap(node -> view.node(node).stream()).map(node -> joinedNode(node, null));
+        Stream<JoinedNode> removed = view.removedNodes().stream()
+                .filter(tombstone -> id.equals(tombstone.node().token()))
+                .map(tombstone -> joinedNode(tombstone.node(), tombstone.removed()));
+        List<JoinedNode> joinedNodes = Stream.concat(current, removed)
                 .sorted(Comparator.comparing(JoinedNode::joined).thenComparing(JoinedNode::id))
                 .toList();
         return new TokenDetails(this, joinedNodes, stale);
+    }
+
+    private static JoinedNode joinedNode(Node node, @Nullable Instant removed) {
+        return new JoinedNode(node.id(), node.name(), node.joined(), removed);
     }
 
     /**

@@ -58,26 +58,19 @@ public record AddressAllocator(
                     noSpecialAddresses || !prefix.isV4() ? last : last.previous());
         }
 
-        /** Returns whether the address is in the allocatable range. */
         public boolean contains(Address address) {
             return first.compareTo(address) <= 0 && address.compareTo(last) <= 0;
         }
 
-        /** Returns the number of allocatable addresses. */
         public BigInteger size() {
             return prefix.indexOf(last).subtract(prefix.indexOf(first)).add(BigInteger.ONE);
         }
     }
 
-    /**
-     * A temporary block on allocating an address, either as a cool-down or for a join token.
-     *
-     * @param until when the hold expires
-     * @param token the token that has this fixed address; null for the cool-down after a node's removal
-     */
+    /** A temporary block on allocating an IP address: for a join token or, without one, after a node's removal. */
     public record AddressHold(Instant until, @Nullable TokenId token) {}
 
-    /** The sort key of an address hold in the expiry queue: address family, then expiry time. */
+    /** The sort key of a temporarily blocked IP address: address family, then the time when the block expires. */
     public record HoldExpiry(Instant until, Address address) implements Comparable<HoldExpiry> {
         /** Returns a key that sorts before every hold of the given address family. */
         static HoldExpiry first(boolean v4) {
@@ -95,10 +88,7 @@ public record AddressAllocator(
         }
     }
 
-    /**
-     * The key by which address reservations are indexed: node name and address family. A name has at most one reserved
-     * address per family.
-     */
+    /** The index key of an address reservation: a node name has at most one per address family. */
     public record ReservationKey(NodeName name, boolean v4) implements Comparable<ReservationKey> {
         @Override
         public int compareTo(ReservationKey other) {
@@ -107,14 +97,12 @@ public record AddressAllocator(
         }
     }
 
-    /** An allocated address and the updated allocator. */
     public record Allocation(Address address, AddressAllocator allocator) {}
 
     public static AddressAllocator empty() {
         return of(List.of());
     }
 
-    /** Creates an allocator in which all addresses are free. */
     public static AddressAllocator of(List<Prefix> pools) {
         return restore(pools, TreePMap.empty(), TreePMap.empty(), TreePMap.empty());
     }
@@ -143,10 +131,9 @@ public record AddressAllocator(
         TreePMap<ReservationKey, Address> reservationsByName = TreePMap.empty();
         for (Map.Entry<Address, NodeName> reservation : reserved.entrySet()) {
             free = free.minus(reservation.getKey());
-            reservationsByName = reservationsByName.plus(
-                    new ReservationKey(
-                            reservation.getValue(), reservation.getKey().isV4()),
-                    reservation.getKey());
+            Address address = reservation.getKey();
+            reservationsByName =
+                    reservationsByName.plus(new ReservationKey(reservation.getValue(), address.isV4()), address);
         }
         return new AddressAllocator(addressPools, leases, holds, expiryQueue, reserved, reservationsByName, free);
     }
@@ -198,13 +185,12 @@ public record AddressAllocator(
         return first == null || first.until().isAfter(now) ? null : first.address();
     }
 
-    /** Returns the address hold (allocation block) that expires first in a family, or null if there is none. */
+    /** Returns the temporarily blocked IPv4 or IPv6 address that becomes available first, if there is one. */
     public @Nullable HoldExpiry earliestExpiry(boolean v4) {
         HoldExpiry first = expiryQueue.ceilingKey(HoldExpiry.first(v4));
         return first == null || first.address().isV4() != v4 ? null : first;
     }
 
-    /** Returns whether the address is in the allocatable range of some pool. */
     public boolean isAllocatable(Address address) {
         return pools.stream().anyMatch(pool -> pool.contains(address));
     }
@@ -219,11 +205,7 @@ public record AddressAllocator(
                 : Message.of("address %s is not in any address pool; see 'fabric ipam list'", address);
     }
 
-    /**
-     * Returns an error message if the given fixed address cannot be leased now, otherwise null.
-     *
-     * @param name the name of the node that would get it; null if not yet known
-     */
+    /** Returns why a specific IP address cannot be leased now, or null if it can. The node name may be unknown. */
     public @Nullable Message checkAvailable(
             Address address, @Nullable NodeName name, @Nullable TokenId token, Instant now) {
         Message error = checkAllocatable(address);
@@ -253,24 +235,22 @@ public record AddressAllocator(
                         address, hold.until());
     }
 
-    /** Returns the address reserved for the given name and family, or null if there is none. */
     public @Nullable Address reservedFor(NodeName name, boolean v4) {
         return reservationsByName.get(new ReservationKey(name, v4));
     }
 
-    /** Returns whether the address is in cool-down and is not leased, reserved or held for a token. */
+    /** Returns whether an IP address is blocked only because it was released recently. */
     public boolean isCoolingDown(Address address, Instant now) {
         AddressHold hold = activeHold(address, now);
         return hold != null && hold.token() == null && !leases.containsKey(address) && !reserved.containsKey(address);
     }
 
-    /** Returns the token for which the address is currently held, or null if there is none. */
     public @Nullable TokenId holdingToken(Address address, Instant now) {
         AddressHold hold = activeHold(address, now);
         return hold == null ? null : hold.token();
     }
 
-    /** Returns the unexpired hold that blocks allocation of the address, or null if there is none. */
+    /** Returns the unexpired block on allocating an IP address, if there is one. */
     public @Nullable AddressHold activeHold(Address address, Instant now) {
         AddressHold hold = holds.get(address);
         return hold == null || !hold.until().isAfter(now) ? null : hold;
@@ -304,16 +284,12 @@ public record AddressAllocator(
         } else {
             state = AddressStatus.State.FREE;
         }
-        return new AddressStatus(
-                address,
-                state,
-                node,
-                owner,
-                hold == null ? null : hold.token(),
-                hold == null || owner != null ? null : hold.until());
+        TokenId token = hold == null ? null : hold.token();
+        Instant usableFrom = hold == null || owner != null ? null : hold.until();
+        return new AddressStatus(address, state, node, owner, token, usableFrom);
     }
 
-    /** Returns the next page of leased, held or reserved addresses in ascending order. */
+    /** Returns the next page of IP addresses that are in use, blocked or reserved, in ascending order. */
     public List<Address> listAfter(@Nullable Address last, int limit) {
         TreeSet<Address> addresses = new TreeSet<>();
         for (TreePMap<Address, ?> map : List.<TreePMap<Address, ?>>of(leases, holds, reserved)) {
@@ -325,44 +301,26 @@ public record AddressAllocator(
 
     /** Leases a specific address. The caller must have checked that it is available to this node. */
     public AddressAllocator lease(Address address, NodeId node) {
-        return new AddressAllocator(
-                pools,
-                leases.plus(address, node),
-                holds.minus(address),
-                queueWithout(address),
-                reserved,
-                reservationsByName,
-                free.minus(address));
+        return with(leases.plus(address, node), holds.minus(address), queueWithout(address), free.minus(address));
     }
 
-    /** Ends a lease and starts the cool-down, during which only a node with a reservation can get the address. */
+    /** Releases an IP address. Until the given time, only a node with a reservation for it can get it. */
     public AddressAllocator release(Address address, Instant until) {
         if (!leases.containsKey(address)) {
             return this;
         }
-        return new AddressAllocator(
-                pools,
-                leases.minus(address),
-                holds.plus(address, new AddressHold(until, null)),
-                reserved.containsKey(address) ? expiryQueue : expiryQueue.plus(new HoldExpiry(until, address), address),
-                reserved,
-                reservationsByName,
-                free);
+        var queue =
+                reserved.containsKey(address) ? expiryQueue : expiryQueue.plus(new HoldExpiry(until, address), address);
+        return with(leases.minus(address), holds.plus(address, new AddressHold(until, null)), queue, free);
     }
 
-    /** Holds a token's fixed address until the token expires. The address must not be leased or in cool-down. */
+    /** Sets a join token's fixed IP address aside until the token expires. The address must be available. */
     public AddressAllocator holdForToken(Address address, TokenId token, Instant until) {
         if (reserved.containsKey(address)) {
             return this;
         }
-        return new AddressAllocator(
-                pools,
-                leases,
-                holds.plus(address, new AddressHold(until, token)),
-                queueWithout(address).plus(new HoldExpiry(until, address), address),
-                reserved,
-                reservationsByName,
-                free.minus(address));
+        var queue = queueWithout(address).plus(new HoldExpiry(until, address), address);
+        return with(leases, holds.plus(address, new AddressHold(until, token)), queue, free.minus(address));
     }
 
     /** Frees the address held for a token that is no longer usable. */
@@ -383,7 +341,7 @@ public record AddressAllocator(
                 free.minus(address));
     }
 
-    /** Deletes a reservation. Any cool-down of the address continues. */
+    /** Deletes an IP address reservation. If the address was released recently, it remains blocked. */
     public AddressAllocator unreserve(Address address) {
         NodeName name = reserved.get(address);
         if (name == null) {
@@ -400,16 +358,17 @@ public record AddressAllocator(
                 hold != null || leases.containsKey(address) ? free : free.plus(address, poolOf(address)));
     }
 
-    /** Ends the hold on an unreserved address and frees it. */
+    /** Frees an unreserved IP address that was temporarily blocked. */
     public AddressAllocator endCoolDown(Address address) {
-        return new AddressAllocator(
-                pools,
-                leases,
-                holds.minus(address),
-                queueWithout(address),
-                reserved,
-                reservationsByName,
-                free.plus(address, poolOf(address)));
+        return with(leases, holds.minus(address), queueWithout(address), free.plus(address, poolOf(address)));
+    }
+
+    private AddressAllocator with(
+            TreePMap<Address, NodeId> newLeases,
+            TreePMap<Address, AddressHold> newHolds,
+            TreePMap<HoldExpiry, Address> newQueue,
+            FreeAddressRanges newFree) {
+        return new AddressAllocator(pools, newLeases, newHolds, newQueue, reserved, reservationsByName, newFree);
     }
 
     private TreePMap<HoldExpiry, Address> queueWithout(Address address) {

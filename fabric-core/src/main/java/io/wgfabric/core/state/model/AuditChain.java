@@ -9,12 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.pcollections.TreePMap;
 
-/**
- * The most recent entries of the audit log, each linked to its predecessor by a hash. Immutable.
- *
- * @param entries the retained entries by number
- * @param lastHash the hash of the newest entry
- */
+/** The most recent entries of the audit log by number, each linked to its predecessor by a hash. Immutable. */
 public record AuditChain(TreePMap<Long, AuditEntry> entries, long count, Bytes lastHash) {
 
     /** The hash that precedes the first entry. */
@@ -24,12 +19,7 @@ public record AuditChain(TreePMap<Long, AuditEntry> entries, long count, Bytes l
         return new AuditChain(TreePMap.empty(), 0, INITIAL_HASH);
     }
 
-    /**
-     * Returns the chain with an entry appended.
-     *
-     * @param limit the number of entries to retain; the oldest is evicted
-     * @param next the entry, whose number and hash this method assigns
-     */
+    /** Appends an audit entry, assigning its number and hash, and evicts the oldest one beyond {@code limit}. */
     public AuditChain append(int limit, AuditEntry next) {
         long number = count + 1;
         Bytes hash = hash(lastHash, number, next);
@@ -72,10 +62,7 @@ public record AuditChain(TreePMap<Long, AuditEntry> entries, long count, Bytes l
         return number == count && lastHash.equals(previousHash == null ? lastHash : previousHash);
     }
 
-    /**
-     * Returns the SHA-256 of the previous hash and the entry's fields. Fields are length-prefixed so that the encoding
-     * is unambiguous.
-     */
+    /** Returns the SHA-256 of the previous hash and an entry's fields, which are length-prefixed to be unambiguous. */
     private static Bytes hash(Bytes previousHash, long number, AuditEntry entry) {
         List<String> fields = new ArrayList<>(List.of(
                 Long.toString(number),

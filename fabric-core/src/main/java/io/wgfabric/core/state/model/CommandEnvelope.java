@@ -28,15 +28,10 @@ public record CommandEnvelope(
     /** The placeholder timestamp for a command whose time is unknown. It never advances the state's time. */
     public static final Instant UNKNOWN_TIME = Instant.EPOCH;
 
-    /**
-     * The latest valid command timestamp and token start time. A clock that is later than this is assumed to be wrong.
-     */
+    /** The latest valid command timestamp and token start time. A clock beyond it is assumed to be wrong. */
     public static final Instant MAX_TIME = Instant.parse("2200-01-01T00:00:00Z");
 
-    /**
-     * The maximum cluster uptime value. Uptime starts from the state's time, which a wrong clock may have set as late
-     * as {@link #MAX_TIME}.
-     */
+    /** The maximum cluster uptime, which a wrong clock may have started as late as {@link #MAX_TIME}. */
     private static final Instant MAX_UPTIME = Instant.parse("2400-01-01T00:00:00Z");
 
     public CommandEnvelope {
@@ -52,7 +47,7 @@ public record CommandEnvelope(
         }
     }
 
-    /** Creates an envelope without the cluster uptime, the format used below feature level 3. */
+    /** Creates a command envelope in the oldest format (below feature level 3), without the cluster uptime. */
     public CommandEnvelope(Instant time, Actor actor, RequestId request, Command command) {
         this(time, actor, request, command, null);
     }

@@ -42,27 +42,16 @@ public record FabricState(
         AuditChain audit,
         AuditChain routineAudit) {
 
-    /**
-     * The cluster's keys.
-     *
-     * @param secrets the sealed private keys by name
-     * @param signing the generations of each signing key that has been rotated
-     */
+    /** The cluster's encrypted private keys and public keys by name, and the versions of all rotated keys. */
     public record Keyring(
             TreePMap<String, Bytes> secrets,
             TreePMap<String, Bytes> publicKeys,
             SealingKeyState sealing,
             TreePMap<SigningKeyType, SigningKeyGenerations> signing) {}
 
-    /**
-     * The records of removed managers and nodes.
-     *
-     * @param managers the revision at which each manager was removed; these managers are never readmitted
-     * @param nodes the tombstones of recently removed nodes, for display
-     */
+    /** The removed managers, which are never readmitted, and the recently removed nodes, which are kept for display. */
     public record RemovalHistory(TreePMap<NodeId, Revision> managers, TombstoneTable nodes) {}
 
-    /** Returns the initial state, before any command is applied. */
     public static FabricState empty() {
         return new FabricState(
                 Revision.ZERO,

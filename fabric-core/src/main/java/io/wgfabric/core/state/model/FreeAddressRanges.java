@@ -51,10 +51,7 @@ public record FreeAddressRanges(TreePMap<Address, Address> ranges) {
         return new FreeAddressRanges(remaining);
     }
 
-    /**
-     * Returns the set with the given address added, merging adjacent ranges of the same pool. The address must not
-     * already be free.
-     */
+    /** Adds an IP address that is not yet free, merging adjacent ranges of the same pool. */
     FreeAddressRanges plus(Address address, AddressAllocator.AddressPool pool) {
         TreePMap<Address, Address> merged = ranges;
         Address first = address;

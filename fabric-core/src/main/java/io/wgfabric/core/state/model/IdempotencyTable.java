@@ -11,14 +11,12 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
- * Stores the outcome of each request ID, so that a retry returns the original outcome. Immutable.
+ * Stores the result of each request ID, so that a retry returns the original result. Immutable.
  *
- * <p>An outcome is evicted only when {@link Limits#MIN_RETAINED_OUTCOMES} newer ones exist and it is older than
- * {@link Limits#OUTCOME_RETENTION}. Age is measured in cluster uptime, which clock adjustments do not affect, and from
- * the time of the outcome, because every attempt has its own envelope. A retry within that period is therefore never
- * applied twice: if the table reaches {@link Limits#MAX_RETAINED_OUTCOMES} (5,000 commands per second for a minute),
- * new commands are rejected instead. A later retry may be treated as a new command, guarded only by its own
- * preconditions, such as name uniqueness.
+ * <p>A result is evicted only when {@link Limits#MIN_RETAINED_OUTCOMES} newer ones exist and it is older than {@link
+ * Limits#OUTCOME_RETENTION}, measured in cluster uptime, which clock adjustments do not affect. A retry within that
+ * period is never applied twice: at {@link Limits#MAX_RETAINED_OUTCOMES}, new commands are rejected instead. A later
+ * retry may be treated as a new command, guarded only by its own preconditions.
  *
  * @param order the request keys by the revision of their outcome
  * @param uptime the {@linkplain FabricState#uptime cluster uptime} at the latest command; null below feature level 3,
@@ -43,12 +41,7 @@ public record IdempotencyTable(
         }
     }
 
-    /**
-     * The outcome of a command, retained for retries.
-     *
-     * @param fingerprint the SHA-256 of the actor and command, which distinguishes a retry from a reused ID
-     * @param time the cluster uptime when the command was applied
-     */
+    /** A command's result, kept for retries, with a hash of its actor and command and the cluster uptime back then. */
     public record StoredOutcome(Bytes fingerprint, Outcome outcome, Instant time) {}
 
     public static IdempotencyTable empty() {
@@ -59,7 +52,7 @@ public record IdempotencyTable(
         return outcomes.get(key);
     }
 
-    /** Returns whether the table is at capacity and nothing can be evicted at the given time. */
+    /** Returns whether the table of request results is at capacity and none is old enough to evict. */
     public boolean isFull(Instant time) {
         return order.size() >= Limits.MAX_RETAINED_OUTCOMES && !isEvictable(order.firstEntry(), time);
     }

@@ -8,12 +8,7 @@ import java.util.Collection;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
-/**
- * The cluster's nodes, indexed by ID, name and public key. Immutable; each update is O(log n).
- *
- * @param keys node IDs by public key
- * @param routers the IDs of managers, hubs and subnet routers ({@link Node#isRouter})
- */
+/** The cluster's nodes by ID, name and public key, and the IDs of all {@linkplain Node#isRouter routers}. Immutable. */
 public record NodeTable(
         TreePMap<NodeId, Node> byId,
         TreePMap<NodeName, NodeId> names,

@@ -22,7 +22,7 @@ import org.pcollections.TreePMap;
  */
 public record TombstoneTable(TreePMap<NodeId, RemovedNode> nodes, TreePMap<RemovalKey, NodeId> order) {
 
-    /** The sort key of a tombstone: removal time, then node ID. */
+    /** The sort key of a removed node's record: removal time, then node ID. */
     public record RemovalKey(Instant removed, NodeId node) implements Comparable<RemovalKey> {
         @Override
         public int compareTo(RemovalKey other) {
@@ -43,7 +43,6 @@ public record TombstoneTable(TreePMap<NodeId, RemovedNode> nodes, TreePMap<Remov
         return table;
     }
 
-    /** Returns all tombstones, oldest first. */
     public List<RemovedNode> oldestFirst() {
         return order.values().stream()
                 .map(id -> Objects.requireNonNull(nodes.get(id)))
@@ -54,7 +53,6 @@ public record TombstoneTable(TreePMap<NodeId, RemovedNode> nodes, TreePMap<Remov
         return nodes.get(id);
     }
 
-    /** Returns the most recently removed node that matches the predicate, if any. */
     public Optional<Node> findNewest(Predicate<Node> predicate) {
         return order.descendingMap().values().stream()
                 .map(id -> Objects.requireNonNull(nodes.get(id)).node())
@@ -69,7 +67,7 @@ public record TombstoneTable(TreePMap<NodeId, RemovedNode> nodes, TreePMap<Remov
                 base.order.plus(new RemovalKey(removed.removed(), removed.id()), removed.id()));
     }
 
-    /** Returns the table with a tombstone added and with expired or excess tombstones evicted. */
+    /** Adds the record of a removed node and evicts expired or excess records. */
     public TombstoneTable plus(RemovedNode removed) {
         TombstoneTable table = with(removed);
         Instant cutoff = removed.removed().minus(Limits.TOMBSTONE_RETENTION);
