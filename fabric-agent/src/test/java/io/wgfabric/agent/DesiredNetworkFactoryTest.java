@@ -1,5 +1,10 @@
 package io.wgfabric.agent;
 
+import static io.wgfabric.agent.TestFixtures.addresses;
+import static io.wgfabric.agent.TestFixtures.netmapOf;
+import static io.wgfabric.agent.TestFixtures.peerMember;
+import static io.wgfabric.agent.TestFixtures.prefixes;
+import static io.wgfabric.agent.TestFixtures.testPsk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -7,14 +12,14 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.firewall.ForwardingConfigurator;
+import io.wgfabric.agent.DesiredNetworkFactory.LocalContext;
+import io.wgfabric.agent.firewall.ForwardingConfigurator.Config;
 import io.wgfabric.agent.paths.PathSelector;
 import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.DesiredPeer;
 import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.PrivateKey;
-import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
@@ -29,32 +34,37 @@ import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
+import io.wgfabric.core.wire.PresharedKeyRequest.PeerPair;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class DesiredNetworkFactoryTest {
+    private static final PeerPath.Direct DIRECT = new PeerPath.Direct(null, true, 25);
+
     private final WireGuardKeys ownKeys = WireGuardKeys.generate();
     private final NodeKeys otherKeys = WireGuardKeys.generate().publicKeys();
 
     private static Member member(long id, NodeKeys keys, List<Address> underlay, @Nullable Phase phase) {
-        return new Member(
-                NodeId.of(id),
-                new NodeName("n" + id),
-                Role.PEER,
-                List.of(Address.parse("10.0.0." + id), Address.parse("fd00::" + id)),
-                keys,
-                new NodeEndpoints(underlay, 51820, 51821),
-                Instant.EPOCH.plusSeconds(10 - id),
-                null,
-                phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1)));
+        KeyRotation rotation = phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1));
+        List<Address> overlay = addresses("10.0.0." + id, "fd00::" + id);
+        return peerMember(id, keys, overlay, underlay, Instant.EPOCH.plusSeconds(10 - id), rotation);
+    }
+
+    private Member self(@Nullable Phase phase) {
+        return member(1, ownKeys.publicKeys(), underlay(1), phase);
+    }
+
+    private Member other(@Nullable Phase phase) {
+        return member(2, otherKeys, underlay(2), phase);
     }
 
     private static List<Address> underlay(long id) {
@@ -62,41 +72,40 @@ class DesiredNetworkFactoryTest {
     }
 
     private Member hub() {
+        return node(2, "hub", Role.MGMT, otherKeys, null);
+    }
+
+    private static Member node(long id, String name, Role role, NodeKeys keys, @Nullable List<Prefix> routes) {
+        List<Address> overlay = addresses("10.0.0." + id);
+        NodeEndpoints endpoints = new NodeEndpoints(underlay(id), 51820, 51821);
         return new Member(
-                NodeId.of(2),
-                new NodeName("hub"),
-                Role.MGMT,
-                List.of(Address.parse("10.0.0.2")),
-                otherKeys,
-                new NodeEndpoints(underlay(2), 51820, 51821),
+                NodeId.of(id),
+                new NodeName(name),
+                role,
+                overlay,
+                keys,
+                endpoints,
                 Instant.EPOCH,
                 null,
-                null);
+                null,
+                null,
+                routes);
     }
 
     private static Netmap netmap(Member... members) {
-        return new Netmap(
-                ClusterId.of(1), 1, new Revision(5), 1420, List.of(Prefix.parse("10.0.0.0/24")), List.of(members));
+        return netmapOf(5, prefixes("10.0.0.0/24"), List.of(members));
     }
 
-    /** Returns a context with no hub and no PSKs. */
-    private static DesiredNetworkFactory.LocalContext context(
-            Map<NodeId, PeerPath> paths, List<Prefix> attached, @Nullable NodeId exit) {
-        return new DesiredNetworkFactory.LocalContext(paths, null, 1400, attached, exit, pair -> null);
+    private static LocalContext context(Map<NodeId, PeerPath> paths, List<Prefix> attached, @Nullable NodeId exit) {
+        return new LocalContext(paths, null, 1400, attached, exit, pair -> null);
     }
 
     private static DesiredNetwork desired(WireGuardKeys keys, Member self, Member other) {
-        Netmap netmap = netmap(self, other);
-        return DesiredNetworkFactory.of(netmap, self, keys);
+        return DesiredNetworkFactory.of(netmap(self, other), self, keys);
     }
 
     private DesiredPeer peer(@Nullable Phase ownPhase, @Nullable Phase peerPhase) {
-        return desired(
-                        ownKeys,
-                        member(1, ownKeys.publicKeys(), underlay(1), ownPhase),
-                        member(2, otherKeys, underlay(2), peerPhase))
-                .peers()
-                .get(0);
+        return desired(ownKeys, self(ownPhase), other(peerPhase)).peers().get(0);
     }
 
     @Test
@@ -104,14 +113,14 @@ class DesiredNetworkFactoryTest {
         NodeKeys older = WireGuardKeys.generate().publicKeys();
 
         assertTrue(DesiredNetworkFactory.isMissingKeys(member(1, older, underlay(1), null), ownKeys));
-        assertFalse(DesiredNetworkFactory.isMissingKeys(member(1, ownKeys.publicKeys(), underlay(1), null), ownKeys));
+        assertFalse(DesiredNetworkFactory.isMissingKeys(self(null), ownKeys));
         assertFalse(DesiredNetworkFactory.isMissingKeys(member(1, older, underlay(1), Phase.REKEY_SPARE), ownKeys));
     }
 
     @Test
     void usesOneInterfaceAndNewerNodeInitiatesOutsideRotation() {
-        Member first = member(1, ownKeys.publicKeys(), underlay(1), null);
-        Member second = member(2, otherKeys, underlay(2), null);
+        Member first = self(null);
+        Member second = other(null);
         DesiredNetwork network = desired(ownKeys, first, second);
         assertNull(network.spare());
         assertEquals(0, network.peers().get(0).slot());
@@ -125,7 +134,7 @@ class DesiredNetworkFactoryTest {
     @Test
     void unreachableNodeInitiatesHandshake() {
         Member behindNat = member(2, otherKeys, List.of(), null);
-        Member reachable = member(1, ownKeys.publicKeys(), underlay(1), null);
+        Member reachable = self(null);
         assertEquals(false, PathSelector.initiates(reachable, behindNat));
         assertEquals(true, PathSelector.initiates(behindNat, reachable));
     }
@@ -137,8 +146,8 @@ class DesiredNetworkFactoryTest {
     void onlyNonRotatingEndInitiatesDuringRotation(Phase phase) {
         for (Phase ownPhase : new Phase[] {null, phase}) {
             for (Phase peerPhase : new Phase[] {null, phase}) {
-                Member first = member(1, ownKeys.publicKeys(), underlay(1), ownPhase);
-                Member second = member(2, otherKeys, underlay(2), peerPhase);
+                Member first = self(ownPhase);
+                Member second = other(peerPhase);
                 assertNotEquals(PathSelector.initiates(first, second), PathSelector.initiates(second, first));
                 if (ownPhase != null && peerPhase == null) {
                     assertEquals(true, PathSelector.initiates(second, first));
@@ -166,10 +175,7 @@ class DesiredNetworkFactoryTest {
     @Test
     void preparesSpareInterfaceBeforePublishingKey() {
         WireGuardKeys keys = ownKeys.withNext(InterfaceSlot.SPARE, PrivateKey.generate(new SecureRandom()));
-        DesiredNetwork network = desired(
-                keys,
-                member(1, ownKeys.publicKeys(), underlay(1), Phase.REKEY_SPARE),
-                member(2, otherKeys, underlay(2), null));
+        DesiredNetwork network = desired(keys, self(Phase.REKEY_SPARE), other(null));
         assertNotNull(network.spare());
         assertEquals(keys.next(InterfaceSlot.SPARE), network.spare().privateKey());
         assertEquals(otherKeys.spare(), network.peers().get(0).spareKey());
@@ -179,10 +185,7 @@ class DesiredNetworkFactoryTest {
     @Test
     void installsKeyInItsPhaseWithoutWaitingForPeers() {
         for (Phase phase : Phase.values()) {
-            DesiredNetwork network = desired(
-                    ownKeys,
-                    member(1, ownKeys.publicKeys(), underlay(1), phase),
-                    member(2, otherKeys, underlay(2), null));
+            DesiredNetwork network = desired(ownKeys, self(phase), other(null));
             assertEquals(phase == Phase.MOVE_BACK, network.main().force());
             assertEquals(
                     phase == Phase.REKEY_SPARE,
@@ -195,9 +198,9 @@ class DesiredNetworkFactoryTest {
         WireGuardKeys keys = ownKeys.withNext(InterfaceSlot.MAIN, PrivateKey.generate(new SecureRandom()));
         PrivateKey next = Objects.requireNonNull(keys.next(InterfaceSlot.MAIN));
         NodeKeys published = new NodeKeys(next.publicKey(), ownKeys.publicKeys().spare());
-        Member other = member(2, otherKeys, underlay(2), null);
+        Member other = other(null);
         for (Phase phase : List.of(Phase.MOVE_OUT, Phase.REKEY_MAIN)) {
-            Member self = member(1, ownKeys.publicKeys(), underlay(1), phase);
+            Member self = self(phase);
             assertEquals(
                     keys.current(InterfaceSlot.MAIN),
                     desired(keys, self, other).main().privateKey());
@@ -208,157 +211,90 @@ class DesiredNetworkFactoryTest {
 
     @Test
     void allowedIpsAreExactlyThePeerAddresses() {
-        assertEquals(
-                List.of("10.0.0.2/32", "fd00::2/128"),
-                peer(null, null).allowedIps().stream().map(Prefix::toString).toList());
+        assertEquals(List.of("10.0.0.2/32", "fd00::2/128"), allowedIps(peer(null, null)));
+    }
+
+    private static List<String> allowedIps(DesiredPeer peer) {
+        return peer.allowedIps().stream().map(Prefix::toString).toList();
     }
 
     @Test
     void assignsAllowedIpsOfRelayedPeerToRelay() {
-        Member self = member(1, ownKeys.publicKeys(), underlay(1), null);
-        Member relay = member(2, otherKeys, underlay(2), null);
+        Member self = self(null);
+        Member relay = other(null);
         Member behindNat = member(3, WireGuardKeys.generate().publicKeys(), underlay(3), null);
         Netmap netmap = netmap(self, relay, behindNat);
-        DesiredNetwork network = DesiredNetworkFactory.of(
-                netmap,
-                self,
-                ownKeys,
-                context(
-                        Map.of(
-                                relay.id(), new PeerPath.Direct(null, true, 25),
-                                behindNat.id(), new PeerPath.Relayed(relay.id(), new PeerPath.Direct(null, false, 0))),
-                        List.of(),
-                        null));
+        PeerPath relayed = new PeerPath.Relayed(relay.id(), new PeerPath.Direct(null, false, 0));
+        LocalContext context = context(Map.of(relay.id(), DIRECT, behindNat.id(), relayed), List.of(), null);
+        DesiredNetwork network = DesiredNetworkFactory.of(netmap, self, ownKeys, context);
+
         assertEquals(
                 List.of("10.0.0.2/32", "10.0.0.3/32", "fd00::2/128", "fd00::3/128"),
-                network.peers().get(0).allowedIps().stream()
-                        .map(Prefix::toString)
-                        .toList());
+                allowedIps(network.peers().get(0)));
         assertEquals(Set.of(), network.peers().get(1).allowedIps());
         assertEquals(1400, network.mtu());
     }
 
-    /**
-     * Verifies that two nodes derive their PSK from the older of the secret versions that their keys refer to. A peer
-     * whose PSK is not known yet is never configured without one.
-     */
+    /** Two nodes derive their PSK from the older of the secret versions that their keys refer to. */
     @Test
     void usesPskOfLowerGeneration() {
         assertEquals(PresharedKey.NONE, psk(0, 2, true));
         assertEquals(PresharedKey.NONE, psk(2, 0, true));
         assertNull(psk(1, 2, false));
-        assertEquals(derived(1), psk(1, 2, true));
-        assertEquals(derived(1), psk(2, 1, true));
-        assertEquals(derived(2), psk(2, 2, true));
-    }
-
-    private static PresharedKey derived(int generation) {
-        byte[] bytes = new byte[PresharedKey.BYTES];
-        bytes[0] = (byte) generation;
-        return PresharedKey.of(bytes);
+        assertEquals(testPsk(1), psk(1, 2, true));
+        assertEquals(testPsk(1), psk(2, 1, true));
+        assertEquals(testPsk(2), psk(2, 2, true));
     }
 
     private @Nullable PresharedKey psk(int ownGeneration, int peerGeneration, boolean known) {
         Member self = member(1, ownKeys.publicKeys().withGeneration(ownGeneration), underlay(1), null);
         Member other = member(2, otherKeys.withGeneration(peerGeneration), underlay(2), null);
-        DesiredNetwork network = DesiredNetworkFactory.of(
-                netmap(self, other),
-                self,
-                ownKeys,
-                new DesiredNetworkFactory.LocalContext(
-                        Map.of(other.id(), new PeerPath.Direct(null, true, 25)),
-                        null,
-                        1400,
-                        List.of(),
-                        null,
-                        pair -> known && pair.node().equals(other.id()) ? derived(pair.generation()) : null));
+        Function<PeerPair, @Nullable PresharedKey> psks =
+                pair -> known && pair.node().equals(other.id()) ? testPsk(pair.generation()) : null;
+        LocalContext context = new LocalContext(Map.of(other.id(), DIRECT), null, 1400, List.of(), null, psks);
+        DesiredNetwork network = DesiredNetworkFactory.of(netmap(self, other), self, ownKeys, context);
         return network.peers().get(0).mainPsk();
     }
 
-    /**
-     * Verifies that a WireGuard key has no PSK until the node has published the key. A key gets its generation when it
-     * is published. No handshake uses it before then.
-     */
+    /** A WireGuard key has no PSK until the node publishes the key, because no handshake uses it before then. */
     @Test
     void unpublishedKeyHasNoPsk() {
         WireGuardKeys keys = ownKeys.withNext(InterfaceSlot.SPARE, PrivateKey.generate(new SecureRandom()));
         Member self = member(1, ownKeys.publicKeys().withGeneration(1), underlay(1), Phase.REKEY_SPARE);
         Member other = member(2, otherKeys.withGeneration(1), underlay(2), null);
-        DesiredPeer peer = DesiredNetworkFactory.of(
-                        netmap(self, other),
-                        self,
-                        keys,
-                        new DesiredNetworkFactory.LocalContext(
-                                Map.of(other.id(), new PeerPath.Direct(null, true, 25)),
-                                null,
-                                1400,
-                                List.of(),
-                                null,
-                                pair -> derived(pair.generation())))
-                .peers()
-                .get(0);
-        assertEquals(derived(1), peer.mainPsk());
+        LocalContext context = new LocalContext(
+                Map.of(other.id(), DIRECT), null, 1400, List.of(), null, pair -> testPsk(pair.generation()));
+        DesiredNetwork network = DesiredNetworkFactory.of(netmap(self, other), self, keys, context);
+        DesiredPeer peer = network.peers().get(0);
+        assertEquals(testPsk(1), peer.mainPsk());
         assertNull(peer.sparePsk());
         assertNotNull(peer.spareKey());
     }
 
     @Test
     void spokeRoutesPoolsThroughHub() {
-        Member self = member(1, ownKeys.publicKeys(), underlay(1), null);
+        Member self = self(null);
         Member hub = hub();
         Member other = member(3, WireGuardKeys.generate().publicKeys(), underlay(3), null);
-        Netmap netmap = new Netmap(
-                ClusterId.of(1),
-                1,
-                new Revision(5),
-                1420,
-                List.of(Prefix.parse("10.0.0.0/24"), Prefix.parse("fd00::/64")),
-                List.of(self, hub, other),
-                null,
-                null,
-                Topology.HUB,
-                new Netmap.SpokeConfig(self.id(), List.of(Prefix.parse("192.168.7.0/24"))));
+        Netmap.SpokeConfig spoke = new Netmap.SpokeConfig(self.id(), prefixes("192.168.7.0/24"));
+        Netmap netmap = netmapOf(prefixes("10.0.0.0/24", "fd00::/64"), List.of(self, hub, other), Topology.HUB, spoke);
         DesiredNetwork network = DesiredNetworkFactory.of(netmap, self, ownKeys);
         assertEquals(1, network.peers().size());
         assertEquals(
                 List.of("10.0.0.0/24", "10.0.0.2/32", "192.168.7.0/24", "fd00::/64"),
-                network.peers().get(0).allowedIps().stream()
-                        .map(Prefix::toString)
-                        .toList());
+                allowedIps(network.peers().get(0)));
     }
 
-    /**
-     * Verifies that a route to an advertised subnet is installed unless this host is attached to that subnet. The
-     * router advertises three subnets: one attached to this host, one inside an attached subnet, and one that is
-     * remote.
-     */
     @Test
     void installsSubnetRouteUnlessSubnetIsAttached() {
-        Member self = member(1, ownKeys.publicKeys(), underlay(1), null);
+        Member self = self(null);
         Prefix office = Prefix.parse("192.168.7.0/24");
         Prefix shared = Prefix.parse("192.168.8.0/24");
         Prefix nested = Prefix.parse("172.20.4.0/24");
-        Member router = new Member(
-                NodeId.of(2),
-                new NodeName("router"),
-                Role.PEER,
-                List.of(Address.parse("10.0.0.2")),
-                otherKeys,
-                new NodeEndpoints(underlay(2), 51820, 51821),
-                Instant.EPOCH,
-                null,
-                null,
-                null,
-                List.of(office, shared, nested));
-        Netmap netmap = netmap(self, router);
-        DesiredNetwork network = DesiredNetworkFactory.of(
-                netmap,
-                self,
-                ownKeys,
-                context(
-                        Map.of(router.id(), new PeerPath.Direct(null, true, 25)),
-                        List.of(shared, Prefix.parse("172.20.0.0/16")),
-                        null));
+        Member router = node(2, "router", Role.PEER, otherKeys, List.of(office, shared, nested));
+        List<Prefix> attached = List.of(shared, Prefix.parse("172.20.0.0/16"));
+        LocalContext context = context(Map.of(router.id(), DIRECT), attached, null);
+        DesiredNetwork network = DesiredNetworkFactory.of(netmap(self, router), self, ownKeys, context);
         assertEquals(
                 Set.of(office, Prefix.parse("10.0.0.2/32")),
                 network.peers().get(0).allowedIps());
@@ -366,18 +302,8 @@ class DesiredNetworkFactoryTest {
     }
 
     private static Member exitNode(long id) {
-        return new Member(
-                NodeId.of(id),
-                new NodeName("exit-" + id),
-                Role.PEER,
-                List.of(Address.parse("10.0.0." + id)),
-                WireGuardKeys.generate().publicKeys(),
-                new NodeEndpoints(underlay(id), 51820, 51821),
-                Instant.EPOCH,
-                null,
-                null,
-                null,
-                List.of(Prefix.parse("0.0.0.0/0"), Prefix.parse("192.168." + id + ".0/24")));
+        List<Prefix> routes = prefixes("0.0.0.0/0", "192.168." + id + ".0/24");
+        return node(id, "exit-" + id, Role.PEER, WireGuardKeys.generate().publicKeys(), routes);
     }
 
     private static boolean hasDefaultRoute(DesiredPeer peer) {
@@ -386,35 +312,26 @@ class DesiredNetworkFactoryTest {
 
     @Test
     void defaultRouteUsesOnlySelectedExitNodeOnDirectPath() {
-        Member self = member(1, ownKeys.publicKeys(), underlay(1), null);
+        Member self = self(null);
         Member first = exitNode(2);
         Member second = exitNode(3);
         Netmap netmap = netmap(self, first, second);
-        PeerPath.Direct direct = new PeerPath.Direct(null, true, 25);
         Prefix defaultRoute = Prefix.parse("0.0.0.0/0");
 
-        DesiredNetwork withoutExit = DesiredNetworkFactory.of(
-                netmap, self, ownKeys, context(Map.of(first.id(), direct, second.id(), direct), List.of(), null));
+        Map<NodeId, PeerPath> paths = Map.of(first.id(), DIRECT, second.id(), DIRECT);
+        DesiredNetwork withoutExit = DesiredNetworkFactory.of(netmap, self, ownKeys, context(paths, List.of(), null));
         assertTrue(withoutExit.peers().stream().noneMatch(DesiredNetworkFactoryTest::hasDefaultRoute));
         assertFalse(withoutExit.pools().contains(defaultRoute));
 
-        DesiredNetwork withExit = DesiredNetworkFactory.of(
-                netmap,
-                self,
-                ownKeys,
-                context(Map.of(first.id(), direct, second.id(), direct), List.of(), second.id()));
+        DesiredNetwork withExit =
+                DesiredNetworkFactory.of(netmap, self, ownKeys, context(paths, List.of(), second.id()));
         assertFalse(hasDefaultRoute(withExit.peers().get(0)));
         assertTrue(hasDefaultRoute(withExit.peers().get(1)));
         assertTrue(withExit.pools().contains(defaultRoute));
 
-        DesiredNetwork relayed = DesiredNetworkFactory.of(
-                netmap,
-                self,
-                ownKeys,
-                context(
-                        Map.of(first.id(), direct, second.id(), new PeerPath.Relayed(first.id(), direct)),
-                        List.of(),
-                        second.id()));
+        paths = Map.of(first.id(), DIRECT, second.id(), new PeerPath.Relayed(first.id(), DIRECT));
+        DesiredNetwork relayed =
+                DesiredNetworkFactory.of(netmap, self, ownKeys, context(paths, List.of(), second.id()));
         assertTrue(relayed.peers().stream().noneMatch(DesiredNetworkFactoryTest::hasDefaultRoute));
         assertFalse(relayed.pools().contains(defaultRoute));
         assertTrue(relayed.peers().get(0).allowedIps().contains(Prefix.parse("192.168.3.0/24")));
@@ -422,24 +339,19 @@ class DesiredNetworkFactoryTest {
 
     @Test
     void onlyRelaysForwardToRemoteSubnetsExcludingDefaultRoute() {
-        Member peer = member(1, ownKeys.publicKeys(), underlay(1), null);
+        Member peer = self(null);
         Member hub = hub();
         Member router = exitNode(3);
         Netmap netmap = netmap(peer, hub, router);
 
         assertEquals(
-                new ForwardingConfigurator.Config(
-                        true, netmap.pools(), List.of(), List.of(Prefix.parse("192.168.3.0/24"))),
+                new Config(true, netmap.pools(), List.of(), List.of(Prefix.parse("192.168.3.0/24"))),
                 DesiredNetworkFactory.forwarding(netmap, hub));
         assertEquals(
-                new ForwardingConfigurator.Config(
-                        false,
-                        netmap.pools(),
-                        List.of(Prefix.parse("0.0.0.0/0"), Prefix.parse("192.168.3.0/24")),
-                        List.of()),
+                new Config(false, netmap.pools(), prefixes("0.0.0.0/0", "192.168.3.0/24"), List.of()),
                 DesiredNetworkFactory.forwarding(netmap, router));
         assertEquals(
-                new ForwardingConfigurator.Config(false, netmap.pools(), List.of(), List.of()),
+                new Config(false, netmap.pools(), List.of(), List.of()),
                 DesiredNetworkFactory.forwarding(netmap, peer));
     }
 }

@@ -1,18 +1,20 @@
 package io.wgfabric.agent;
 
+import static io.wgfabric.agent.TestFixtures.addresses;
+import static io.wgfabric.agent.TestFixtures.netmapOf;
+import static io.wgfabric.agent.TestFixtures.prefixes;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.node.Topology;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -29,32 +31,16 @@ class ExitNodeSelectorTest {
     private static final Member EXIT_AND_HUB = member(4, true, List.of(Prefix.parse("0.0.0.0/0")));
 
     private static Member member(long id, boolean hub, @Nullable List<Prefix> routes) {
+        NodeName name = new NodeName("n" + id);
+        List<Address> overlay = addresses("10.0.0." + id);
+        NodeKeys keys = WireGuardKeys.generate().publicKeys();
+        NodeEndpoints endpoints = new NodeEndpoints(addresses("192.0.2." + id), 51820, 51821);
         return new Member(
-                NodeId.of(id),
-                new NodeName("n" + id),
-                Role.PEER,
-                List.of(Address.parse("10.0.0." + id)),
-                WireGuardKeys.generate().publicKeys(),
-                new NodeEndpoints(List.of(Address.parse("192.0.2." + id)), 51820, 51821),
-                Instant.EPOCH,
-                null,
-                null,
-                hub,
-                routes);
+                NodeId.of(id), name, Role.PEER, overlay, keys, endpoints, Instant.EPOCH, null, null, hub, routes);
     }
 
     private static Netmap netmap(Topology topology) {
-        return new Netmap(
-                ClusterId.of(1),
-                1,
-                new Revision(5),
-                1420,
-                List.of(Prefix.parse("10.0.0.0/24")),
-                List.of(SELF, SUBNET_ROUTER, EXIT, EXIT_AND_HUB),
-                null,
-                null,
-                topology,
-                null);
+        return netmapOf(prefixes("10.0.0.0/24"), List.of(SELF, SUBNET_ROUTER, EXIT, EXIT_AND_HUB), topology, null);
     }
 
     private static String errorMessage(Topology topology, Member exit) {

@@ -1,44 +1,36 @@
 package io.wgfabric.agent;
 
+import static io.wgfabric.agent.TestFixtures.addresses;
+import static io.wgfabric.agent.TestFixtures.netmapOf;
+import static io.wgfabric.agent.TestFixtures.peerMember;
+import static io.wgfabric.agent.TestFixtures.prefixes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.wgfabric.agent.wireguard.DesiredPeer;
-import io.wgfabric.api.common.ClusterId;
-import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.KeyRotation.Phase;
-import io.wgfabric.api.node.NodeEndpoints;
+import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that exactly one of any two nodes initiates the WireGuard handshake, in random meshes. The meshes include
- * unreachable nodes and nodes that are rotating their keys.
- */
+/** Tests that exactly one of any two nodes initiates the WireGuard handshake, in random meshes. */
 class HandshakeInitiatorPropertyTest {
     private static final int SEEDS = 300;
     private static final int NODES = 8;
     private static final List<Phase> PHASES = List.of(Phase.values());
 
-    private final List<WireGuardKeys> keys = new ArrayList<>();
-
-    HandshakeInitiatorPropertyTest() {
-        for (int n = 0; n < NODES; n++) {
-            keys.add(WireGuardKeys.generate());
-        }
-    }
+    private final List<WireGuardKeys> keys =
+            Stream.generate(WireGuardKeys::generate).limit(NODES).toList();
 
     private Member member(int number, Random random) {
         List<Address> underlay = new ArrayList<>();
@@ -53,17 +45,9 @@ class HandshakeInitiatorPropertyTest {
             Phase phase = PHASES.get(random.nextInt(PHASES.size()));
             rotation = new KeyRotation(phase, Instant.EPOCH, new Revision(1));
         }
-        return new Member(
-                NodeId.of(number),
-                new NodeName("n" + number),
-                Role.PEER,
-                List.of(Address.parse("100.64.0." + number)),
-                keys.get(number - 1).publicKeys(),
-                new NodeEndpoints(underlay, 51820, 51821),
-                // Some nodes share a join time.
-                Instant.EPOCH.plusSeconds(random.nextInt(3)),
-                null,
-                rotation);
+        Instant joined = Instant.EPOCH.plusSeconds(random.nextInt(3)); // Some nodes share a join time.
+        NodeKeys publicKeys = keys.get(number - 1).publicKeys();
+        return peerMember(number, publicKeys, addresses("100.64.0." + number), underlay, joined, rotation);
     }
 
     private DesiredPeer desiredPeer(Netmap netmap, int from, int to) {
@@ -83,8 +67,7 @@ class HandshakeInitiatorPropertyTest {
             for (int number = 1; number <= NODES; number++) {
                 members.add(member(number, random));
             }
-            Netmap netmap = new Netmap(
-                    ClusterId.of(1), 1, new Revision(5), 1420, List.of(Prefix.parse("100.64.0.0/16")), members);
+            Netmap netmap = netmapOf(5, prefixes("100.64.0.0/16"), members);
             for (int a = 0; a < NODES; a++) {
                 for (int b = 0; b < a; b++) {
                     assertSingleInitiator(netmap, a, b, "seed " + seed + ": nodes " + a + " and " + b);
@@ -105,10 +88,8 @@ class HandshakeInitiatorPropertyTest {
         Member responderNode = netmap.members().get(forward.initiator() ? b : a);
         Member initiator = netmap.members().get(forward.initiator() ? a : b);
         if (responderNode.endpoints().addresses().isEmpty()) {
-            assertEquals(
-                    List.of(),
-                    initiator.endpoints().addresses(),
-                    context + ": a reachable node must not initiate to an unreachable one");
+            String message = context + ": a reachable node must not initiate to an unreachable one";
+            assertEquals(List.of(), initiator.endpoints().addresses(), message);
         }
     }
 }

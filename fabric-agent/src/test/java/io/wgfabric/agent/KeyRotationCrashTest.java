@@ -1,10 +1,14 @@
 package io.wgfabric.agent;
 
+import static io.wgfabric.agent.TestFixtures.addresses;
+import static io.wgfabric.agent.TestFixtures.netmapOf;
+import static io.wgfabric.agent.TestFixtures.peerMember;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.paths.PathSelector;
+import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.paths.PingResult;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
@@ -16,18 +20,14 @@ import io.wgfabric.agent.wireguard.PrivateKey;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.Reconciler;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.KeyRotation.Phase;
-import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.Netmap.Member;
@@ -138,20 +138,12 @@ class KeyRotationCrashTest {
         }
 
         private static Netmap netmap(long revision, List<Member> members) {
-            return new Netmap(ClusterId.of(1), 1, new Revision(revision), 1420, List.of(POOL), members);
+            return netmapOf(revision, List.of(POOL), members);
         }
 
         private static Member member(int number, NodeKeys keys, @Nullable KeyRotation rotation) {
-            return new Member(
-                    NodeId.of(number),
-                    new NodeName("n" + number),
-                    Role.PEER,
-                    List.of(Address.parse("100.64.0." + number)),
-                    keys,
-                    new NodeEndpoints(List.of(Address.parse("192.0.2." + number)), 51820, 51821),
-                    NOW.plusSeconds(number),
-                    null,
-                    rotation);
+            List<Address> overlay = addresses("100.64.0." + number);
+            return peerMember(number, keys, overlay, addresses("192.0.2." + number), NOW.plusSeconds(number), rotation);
         }
 
         void start() {
@@ -160,7 +152,6 @@ class KeyRotationCrashTest {
             nodes.forEach(node -> reconcile(node, Integer.MAX_VALUE, "initial convergence"));
         }
 
-        /** Performs one random action on a random node. */
         void step(String context) {
             SimulatedAgent node = nodes.get(random.nextInt(NODES));
             switch (random.nextInt(6)) {
@@ -193,10 +184,7 @@ class KeyRotationCrashTest {
             }
         }
 
-        /**
-         * Gives a node up to {@code count} of the PSKs that it needs, derived as a manager would, and drops unneeded
-         * ones.
-         */
+        /** Gives a node up to {@code count} of the PSKs that it needs, and drops the PSKs that it does not need. */
         private static void deliverPsks(SimulatedAgent node, int count) {
             Set<PeerPair> needed = PresharedKeyCache.needed(node.netmap, node.self());
             node.psks.keySet().retainAll(needed);
@@ -215,9 +203,7 @@ class KeyRotationCrashTest {
                     .toArray());
         }
 
-        /**
-         * Runs a reconcile pass that crashes after the given number of changes. Persisting the keys counts as a change.
-         */
+        /** Runs a reconcile pass that crashes after the given number of changes, counting a key file write as one. */
         private void reconcile(SimulatedAgent node, int changes, @Nullable String context) {
             int remaining = changes;
             ActualNetwork actual = node.tunnel.read();
@@ -233,17 +219,10 @@ class KeyRotationCrashTest {
                 PublicKey key = actual.slot(slot).publicKey();
                 assertTrue(key == null || node.stored.allPublic().contains(key), context);
             }
-            DesiredNetwork desired = DesiredNetworkFactory.of(
-                    node.netmap,
-                    node.self(),
-                    node.stored,
-                    new DesiredNetworkFactory.LocalContext(
-                            new PathSelector().select(node.netmap, node.self(), actual, other -> PingResult.NONE, NOW),
-                            null,
-                            1420,
-                            List.of(),
-                            null,
-                            node.psks::get));
+            Map<NodeId, PeerPath> paths =
+                    new PathSelector().select(node.netmap, node.self(), actual, other -> PingResult.NONE, NOW);
+            var local = new DesiredNetworkFactory.LocalContext(paths, null, 1420, List.of(), null, node.psks::get);
+            DesiredNetwork desired = DesiredNetworkFactory.of(node.netmap, node.self(), node.stored, local);
             ReconcilePlan plan = Reconciler.reconcile(desired, actual, NOW);
             for (NetworkChange change : plan.changes()) {
                 if (remaining-- == 0) {
@@ -269,10 +248,7 @@ class KeyRotationCrashTest {
             }
         }
 
-        /**
-         * Returns whether a packet can pass from one node to the other on the given WireGuard interface. Both nodes
-         * need a live session there, and their allowed IPs must permit the packet.
-         */
+        /** Returns whether both nodes have a live session on the WireGuard interface and allow each other's address. */
         private static boolean accepts(SimulatedAgent from, SimulatedAgent to, int slot) {
             ActualPeer sending = entry(from, to, slot);
             ActualPeer receiving = entry(to, from, slot);
@@ -321,7 +297,7 @@ class KeyRotationCrashTest {
             return nodes.stream().allMatch(node -> node.converged != null && node.converged.compareTo(since) >= 0);
         }
 
-        /** Performs one step of the managers' rotation logic; see {@link KeyRotation}. */
+        /** Advances or starts a key rotation, as the managers would; see {@link KeyRotation}. */
         private void stepController() {
             if (!isRotating()) {
                 rotations++;

@@ -28,6 +28,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
@@ -48,10 +49,8 @@ class NetmapDeltaPersistenceTest {
 
     private NetmapSigner signer(int generation) {
         KeyPair pair = KeyPairs.generateEd25519();
-        return new NetmapSigner(
-                pair.getPrivate(),
-                ca.issueNetmapSigner(CLUSTER, generation, pair.getPublic(), Instant.now()),
-                ca.certificate());
+        X509Certificate certificate = ca.issueNetmapSigner(CLUSTER, generation, pair.getPublic(), Instant.now());
+        return new NetmapSigner(pair.getPrivate(), certificate, ca.certificate());
     }
 
     /** Returns a netmap whose contents are unique to the revision. */
@@ -70,10 +69,8 @@ class NetmapDeltaPersistenceTest {
     }
 
     private VerifiedNetmapStore netmapStore() throws IOException {
-        return new VerifiedNetmapStore(
-                new NodeStore(directory),
-                NodeId.of(1),
-                new NetmapVerifier(CLUSTER, () -> TrustBundle.of(ca.certificate()), InstantSource.system()));
+        var verifier = new NetmapVerifier(CLUSTER, () -> TrustBundle.of(ca.certificate()), InstantSource.system());
+        return new VerifiedNetmapStore(new NodeStore(directory), NodeId.of(1), verifier);
     }
 
     private VerifiedNetmapStore restored() throws IOException {
@@ -157,10 +154,7 @@ class NetmapDeltaPersistenceTest {
         assertEquals(2, currentRevision(restored()));
     }
 
-    /**
-     * Verifies that the complete lines of a truncated netmap file are restored. A crash during a write can truncate the
-     * file at any byte, and the restarted agent must still use it.
-     */
+    /** A crash during a write can truncate the netmap file at any byte. */
     @Test
     void restoresCompleteLinesOfTruncatedFile() throws IOException {
         VerifiedNetmapStore netmapStore = netmapStore();
@@ -208,10 +202,8 @@ class NetmapDeltaPersistenceTest {
             VerifiedNetmapStore restarted = netmapStore();
             NetmapVerifier.RestoreResult result = restarted.restore(
                     new NodeStore(directory).netmapFile().read().orElseThrow());
-            assertEquals(
-                    offset < secondDeltaStart ? 1 : 2,
-                    currentRevision(restarted),
-                    "file corrupted at offset " + offset);
+            int expected = offset < secondDeltaStart ? 1 : 2;
+            assertEquals(expected, currentRevision(restarted), "file corrupted at offset " + offset);
             if (result.error() == null) {
                 assertEquals(
                         contents.length - 1, offset, "only a corrupt final newline may be mistaken for truncation");
@@ -275,9 +267,8 @@ class NetmapDeltaPersistenceTest {
         netmapStore.accept(full(1));
         NetmapSigner newSigner = signer(2);
         NetmapWithDigest before = NetmapWithDigest.of(netmap(1));
-        String newSignerDelta = newSigner
-                .sign(NetmapDelta.between(before, before.next(netmap(2))))
-                .line();
+        NetmapDelta delta = NetmapDelta.between(before, before.next(netmap(2)));
+        String newSignerDelta = newSigner.sign(delta).line();
         assertThrows(CryptoException.class, () -> netmapStore.acceptDelta(newSignerDelta));
         netmapStore.accept(newSigner.sign(netmap(1)));
         netmapStore.acceptDelta(newSignerDelta);

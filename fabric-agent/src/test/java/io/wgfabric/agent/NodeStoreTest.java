@@ -1,5 +1,6 @@
 package io.wgfabric.agent;
 
+import static io.wgfabric.agent.TestFixtures.assertFailsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -60,22 +61,13 @@ class NodeStoreTest {
     private static void complete(NodeStore store) throws IOException {
         KeyPair tls = store.pendingTlsKeys();
         CertificateAuthority ca = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
+        NodeId id = NodeId.of(1);
+        var identity = new IdentityStore.Identity(
+                CLUSTER, id, new NodeName("a"), Role.PEER, List.of("192.0.2.1:7443"), "wgf0", 51820, 51821, null);
+        var certificate = Certificates.encode(
+                ca.issueNode(tls.getPublic(), new NodeIdentity(CLUSTER, Role.PEER, id), Instant.now()));
         store.completeJoin(
-                new IdentityStore.Identity(
-                        CLUSTER,
-                        NodeId.of(1),
-                        new NodeName("a"),
-                        Role.PEER,
-                        List.of("192.0.2.1:7443"),
-                        "wgf0",
-                        51820,
-                        51821,
-                        null),
-                tls.getPrivate(),
-                Certificates.encode(ca.issueNode(
-                        tls.getPublic(), new NodeIdentity(CLUSTER, Role.PEER, NodeId.of(1)), Instant.now())),
-                TrustBundle.of(ca.certificate()),
-                SignedNetmap.of("a.b.c"));
+                identity, tls.getPrivate(), certificate, TrustBundle.of(ca.certificate()), SignedNetmap.of("a.b.c"));
     }
 
     @Test
@@ -124,10 +116,7 @@ class NodeStoreTest {
         assertFalse(Files.exists(temp.resolve("node")));
     }
 
-    /**
-     * Verifies that erasing the store empties its directory even if the directory cannot be deleted. A path that ends
-     * in a dot cannot be removed, just like a mount point (rmdir(2): EINVAL and EBUSY).
-     */
+    /** A path that ends in a dot cannot be removed, just like a mount point (rmdir(2): EINVAL and EBUSY). */
     @Test
     void undeletableDirectoryIsLeftEmpty() throws IOException {
         NodeStore store = new NodeStore(temp.resolve("node").resolve("."));
@@ -167,8 +156,7 @@ class NodeStoreTest {
     void reportsCorruptFile() throws IOException {
         joined();
         Files.writeString(temp.resolve("node").resolve("node.json"), "{");
-        IOException thrown = assertThrows(IOException.class, () -> store().identity());
-        assertTrue(String.valueOf(thrown.getMessage()).contains("is corrupt"), thrown.getMessage());
+        assertFailsWith(IOException.class, "is corrupt", () -> store().identity());
     }
 
     @Test
@@ -281,8 +269,6 @@ class NodeStoreTest {
     @Test
     void directoryCreationErrorSuggestsDataOption() throws IOException {
         Path file = Files.writeString(temp.resolve("file"), "");
-        IOException thrown =
-                assertThrows(IOException.class, () -> new NodeStore(file.resolve("node")).beginJoin("hash"));
-        assertTrue(String.valueOf(thrown.getMessage()).contains("--data"), thrown.getMessage());
+        assertFailsWith(IOException.class, "--data", () -> new NodeStore(file.resolve("node")).beginJoin("hash"));
     }
 }

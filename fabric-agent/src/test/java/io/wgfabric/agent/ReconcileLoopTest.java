@@ -1,5 +1,7 @@
 package io.wgfabric.agent;
 
+import static io.wgfabric.agent.TestFixtures.addresses;
+import static io.wgfabric.agent.TestFixtures.peerMember;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -16,9 +18,7 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.Certificates;
@@ -123,7 +123,7 @@ class ReconcileLoopTest {
         assertEquals(before, wireGuard.read());
     }
 
-    /** Runs one pass, waits for the next, and returns the effects in order. */
+    /** Runs one reconcile pass and returns its effects on WireGuard and the host, in order. */
     private List<String> runPass() throws InterruptedException {
         effects.clear();
         agent.loop().reconcileAndWait();
@@ -150,18 +150,8 @@ class ReconcileLoopTest {
     }
 
     private static Member member(int number, NodeKeys keys) {
-        return new Member(
-                NodeId.of(number),
-                new NodeName("n" + number),
-                Role.PEER,
-                List.of(Address.parse("198.18.0." + number)),
-                keys,
-                new NodeEndpoints(List.of(Address.parse("192.0.2." + number)), 51820, 51821),
-                Instant.EPOCH.plusSeconds(number),
-                null,
-                null,
-                null,
-                null);
+        Instant joined = Instant.EPOCH.plusSeconds(number);
+        return peerMember(number, keys, addresses("198.18.0." + number), addresses("192.0.2." + number), joined, null);
     }
 
     /** A clock that advances instead of waiting. */

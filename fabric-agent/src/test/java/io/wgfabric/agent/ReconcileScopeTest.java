@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.ReconcileScope.ActivityCounters;
+import io.wgfabric.agent.ReconcileScope.PeerSubset;
 import io.wgfabric.agent.wireguard.InterfaceCounters;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -37,7 +39,7 @@ class ReconcileScopeTest {
     private static final long SECOND = 1_000_000_000L;
     private static final int HUBS = 3;
 
-    private Optional<ReconcileScope.ActivityCounters> counters = Optional.empty();
+    private Optional<ActivityCounters> counters = Optional.empty();
     private final ReconcileScope scope = new ReconcileScope(() -> counters);
     private final Member self = member(5, null);
     private final List<Member> members = new ArrayList<>();
@@ -69,10 +71,10 @@ class ReconcileScopeTest {
     }
 
     /** Simulates a successful reconcile pass and returns the peers that it covered. */
-    private ReconcileScope.@Nullable PeerSubset next(NodeId... unstable) {
+    private @Nullable PeerSubset next(NodeId... unstable) {
         members.sort(Comparator.comparing(Member::id));
         Netmap netmap = new Netmap(ClusterId.of(1), 1, new Revision(1), mtu, List.of(), members);
-        ReconcileScope.PeerSubset subset = scope.next(netmap, self, Set.of(unstable), Set.of(), now);
+        PeerSubset subset = scope.next(netmap, self, Set.of(unstable), Set.of(), now);
         scope.markConverged(netmap);
         return subset;
     }
@@ -84,7 +86,7 @@ class ReconcileScopeTest {
         Member newPeer = member(size + 1, null);
         members.add(newPeer);
 
-        ReconcileScope.PeerSubset subset = Objects.requireNonNull(next());
+        PeerSubset subset = Objects.requireNonNull(next());
 
         assertEquals(List.of(newPeer), subset.reconciled().members());
         assertEquals(HUBS + 1, subset.keys(subset.evaluated()).size());
@@ -96,7 +98,7 @@ class ReconcileScopeTest {
         Member removed = member(50, null);
         members.remove(removed);
 
-        ReconcileScope.PeerSubset subset = Objects.requireNonNull(next());
+        PeerSubset subset = Objects.requireNonNull(next());
 
         assertEquals(List.of(), subset.reconciled().members());
         assertEquals(Set.of(removed.keys().main()), subset.keys(subset.reconciled()));
@@ -106,9 +108,8 @@ class ReconcileScopeTest {
     void reconcilesUnstablePeerWithoutNetmapChange() {
         convergeWith(100);
 
-        assertEquals(
-                List.of(member(70, null)),
-                Objects.requireNonNull(next(NodeId.of(70))).reconciled().members());
+        PeerSubset subset = Objects.requireNonNull(next(NodeId.of(70)));
+        assertEquals(List.of(member(70, null)), subset.reconciled().members());
     }
 
     @Test
@@ -156,7 +157,7 @@ class ReconcileScopeTest {
     }
 
     private void setCounters(long received, long sent, long bytes) {
-        counters = Optional.of(new ReconcileScope.ActivityCounters(new InterfaceCounters(received, sent, bytes), 0));
+        counters = Optional.of(new ActivityCounters(new InterfaceCounters(received, sent, bytes), 0));
     }
 
     private Netmap idleMeshOf(int size) {
@@ -167,9 +168,9 @@ class ReconcileScopeTest {
         return netmap;
     }
 
-    private ReconcileScope.@Nullable PeerSubset resync(Netmap netmap, NodeId... unconnected) {
+    private @Nullable PeerSubset resync(Netmap netmap, NodeId... unconnected) {
         now += ReconcileScheduler.RESYNC_INTERVAL.toNanos();
-        ReconcileScope.PeerSubset subset = scope.next(netmap, self, Set.of(), Set.of(unconnected), now);
+        PeerSubset subset = scope.next(netmap, self, Set.of(), Set.of(unconnected), now);
         scope.markConverged(netmap);
         return subset;
     }
@@ -181,7 +182,7 @@ class ReconcileScopeTest {
         int reads = 0;
         for (int round = 1; round <= 12; round++) {
             setCounters(7 + round, 9 + round, 1_000 + 88 * round);
-            ReconcileScope.PeerSubset subset = resync(netmap);
+            PeerSubset subset = resync(netmap);
             reads += subset == null || !subset.idle() ? 1 : 0;
         }
         assertEquals(readsPerMinute, reads);
@@ -196,7 +197,7 @@ class ReconcileScopeTest {
         assertNull(resync(netmap), "full pass expected after application traffic");
         setCounters(0, 3, 0);
         assertNull(resync(netmap), "full pass expected after the interface is recreated");
-        counters = Optional.of(new ReconcileScope.ActivityCounters(new InterfaceCounters(0, 3, 0), 1));
+        counters = Optional.of(new ActivityCounters(new InterfaceCounters(0, 3, 0), 1));
         assertNull(resync(netmap), "full pass expected after a host setting changes");
         assertTrue(Objects.requireNonNull(resync(netmap)).idle());
         counters = Optional.empty();
@@ -206,11 +207,8 @@ class ReconcileScopeTest {
     @Test
     void reconcilesUnconnectedPeerOnlyOnResync() {
         Netmap netmap = idleMeshOf(100);
-        assertEquals(
-                List.of(member(70, null)),
-                Objects.requireNonNull(resync(netmap, NodeId.of(70)))
-                        .reconciled()
-                        .members());
+        PeerSubset subset = Objects.requireNonNull(resync(netmap, NodeId.of(70)));
+        assertEquals(List.of(member(70, null)), subset.reconciled().members());
         assertTrue(Objects.requireNonNull(scope.next(netmap, self, Set.of(), Set.of(NodeId.of(70)), now + SECOND))
                 .idle());
     }

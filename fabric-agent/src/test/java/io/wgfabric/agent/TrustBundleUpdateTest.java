@@ -1,8 +1,8 @@
 package io.wgfabric.agent;
 
+import static io.wgfabric.agent.TestFixtures.assertFailsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -77,28 +77,15 @@ class TrustBundleUpdateTest {
     }
 
     private static VerifiedNetmapStore netmapStore(NodeStore store) throws IOException {
-        return new VerifiedNetmapStore(
-                store,
-                NodeId.of(1),
-                new NetmapVerifier(CLUSTER, store.identityStore()::trustedCas, InstantSource.system()));
+        var verifier = new NetmapVerifier(CLUSTER, store.identityStore()::trustedCas, InstantSource.system());
+        return new VerifiedNetmapStore(store, NodeId.of(1), verifier);
     }
 
     private String netmap(long revision, CertificateAuthority issuer, TrustBundle chain, TrustBundle listed) {
-        return new NetmapSigner(
-                        signingKey.getPrivate(),
-                        issuer.issueNetmapSigner(CLUSTER, 1, signingKey.getPublic(), now),
-                        chain)
-                .sign(new Netmap(
-                        CLUSTER,
-                        1,
-                        new Revision(revision),
-                        1420,
-                        List.of(),
-                        List.of(),
-                        null,
-                        listed.entries(),
-                        null,
-                        null));
+        Netmap netmap = new Netmap(
+                CLUSTER, 1, new Revision(revision), 1420, List.of(), List.of(), null, listed.entries(), null, null);
+        var certificate = issuer.issueNetmapSigner(CLUSTER, 1, signingKey.getPublic(), now);
+        return new NetmapSigner(signingKey.getPrivate(), certificate, chain).sign(netmap);
     }
 
     @Test
@@ -134,13 +121,8 @@ class TrustBundleUpdateTest {
         assertThrows(IOException.class, () -> netmapStore(store).accept(last));
 
         VerifiedNetmapStore restarted = netmapStore(store);
-        assertEquals(
-                new Revision(3),
-                restarted
-                        .restore(store.netmapFile().read().orElseThrow())
-                        .verified()
-                        .netmap()
-                        .revision());
+        var result = restarted.restore(store.netmapFile().read().orElseThrow());
+        assertEquals(new Revision(3), result.verified().netmap().revision());
         Files.delete(blocker);
         Files.delete(blocker.resolveSibling("").normalize());
         restarted.accept(last);
@@ -154,16 +136,14 @@ class TrustBundleUpdateTest {
 
         netmapStore(store).accept(netmap(1, oldCa, initial, TrustBundle.of(List.of(oldEntry, foreignEntry))));
         assertEquals(initial, store.identityStore().trustBundle());
-        assertThrows(
-                CryptoException.class,
-                () -> netmapStore(store).accept(netmap(2, oldCa, initial, TrustBundle.of(List.of(foreignEntry)))));
+        TrustBundle foreignOnly = TrustBundle.of(List.of(foreignEntry));
+        assertThrows(CryptoException.class, () -> netmapStore(store).accept(netmap(2, oldCa, initial, foreignOnly)));
     }
 
     @Test
     void netmapCannotRetireCaOfItsSigner() {
-        CryptoException thrown = assertThrows(
-                CryptoException.class, () -> netmapStore(store).accept(netmap(1, oldCa, initial, retired)));
-        assertTrue(String.valueOf(thrown.getMessage()).contains("CA"), thrown.getMessage());
+        assertFailsWith(
+                CryptoException.class, "CA", () -> netmapStore(store).accept(netmap(1, oldCa, initial, retired)));
         assertThrows(CryptoException.class, () -> {
             store.identityStore().saveTrustBundle(published);
             netmapStore(store).accept(netmap(1, oldCa, initial, retired));
@@ -180,8 +160,6 @@ class TrustBundleUpdateTest {
     @Test
     void reportsCorruptTrustBundleFile() throws IOException {
         Files.writeString(store.directory().resolve("authorities.json"), "[]");
-        IOException thrown =
-                assertThrows(IOException.class, () -> store.identityStore().trustBundle());
-        assertTrue(String.valueOf(thrown.getMessage()).contains("corrupt"), thrown.getMessage());
+        assertFailsWith(IOException.class, "corrupt", store.identityStore()::trustBundle);
     }
 }

@@ -1,8 +1,8 @@
 package io.wgfabric.agent;
 
+import static io.wgfabric.agent.TestFixtures.assertFailsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -36,10 +36,8 @@ class VerifiedNetmapStoreTest {
     private final NetmapSigner signer = signer(1, ca);
 
     private NetmapSigner signer(int generation, CertificateAuthority issuer) {
-        return new NetmapSigner(
-                signingKey.getPrivate(),
-                issuer.issueNetmapSigner(CLUSTER, generation, signingKey.getPublic(), Instant.now()),
-                issuer.certificate());
+        var certificate = issuer.issueNetmapSigner(CLUSTER, generation, signingKey.getPublic(), Instant.now());
+        return new NetmapSigner(signingKey.getPrivate(), certificate, issuer.certificate());
     }
 
     private static Netmap signersFrom(int generation, long revision) {
@@ -50,10 +48,8 @@ class VerifiedNetmapStoreTest {
     Path directory;
 
     private VerifiedNetmapStore netmapStore(InstantSource clock) throws IOException {
-        return new VerifiedNetmapStore(
-                new NodeStore(directory),
-                NodeId.of(1),
-                new NetmapVerifier(CLUSTER, () -> TrustBundle.of(ca.certificate()), clock));
+        var verifier = new NetmapVerifier(CLUSTER, () -> TrustBundle.of(ca.certificate()), clock);
+        return new VerifiedNetmapStore(new NodeStore(directory), NodeId.of(1), verifier);
     }
 
     private VerifiedNetmapStore netmapStore() throws IOException {
@@ -99,11 +95,8 @@ class VerifiedNetmapStoreTest {
         VerifiedNetmapStore netmapStore = netmapStore();
         netmapStore.accept(netmap(2, 40));
 
-        CryptoException thrown = assertThrows(CryptoException.class, () -> netmapStore.accept(netmap(1, 5_000)));
-
-        assertTrue(String.valueOf(thrown.getMessage())
-                .contains("revision 5000 of epoch 1 belongs to a superseded"
-                        + " epoch: the cluster was recovered as epoch 2"));
+        String message = "revision 5000 of epoch 1 belongs to a superseded epoch: the cluster was recovered as epoch 2";
+        assertFailsWith(CryptoException.class, message, () -> netmapStore.accept(netmap(1, 5_000)));
         assertEquals(version(2, 40), netmapStore.latestVersion());
     }
 
@@ -159,8 +152,7 @@ class VerifiedNetmapStoreTest {
         assertThrows(CryptoException.class, () -> netmapStore.accept(netmap(1, 3)));
         VerifiedNetmapStore restarted = netmapStore();
         restarted.restore(new NodeStore(directory).netmapFile().read().orElseThrow());
-        CryptoException thrown = assertThrows(CryptoException.class, () -> restarted.accept(netmap(1, 3)));
-        assertTrue(String.valueOf(thrown.getMessage()).contains("retired"), thrown.getMessage());
+        assertFailsWith(CryptoException.class, "retired", () -> restarted.accept(netmap(1, 3)));
     }
 
     @Test
@@ -187,9 +179,8 @@ class VerifiedNetmapStoreTest {
 
         assertThrows(CryptoException.class, () -> netmapStore.accept(signer.sign(signersFrom(2, 1))));
         CertificateAuthority foreignCa = CertificateAuthority.create(CLUSTER, KeyPairs.generateP256(), Instant.now());
-        assertThrows(
-                CryptoException.class,
-                () -> netmapStore.accept(signer(9, foreignCa).sign(signersFrom(9, 1))));
+        String forged = signer(9, foreignCa).sign(signersFrom(9, 1));
+        assertThrows(CryptoException.class, () -> netmapStore.accept(forged));
         assertEquals(StateVersion.NONE, netmapStore.latestVersion());
     }
 }

@@ -1,5 +1,7 @@
 package io.wgfabric.agent;
 
+import static io.wgfabric.agent.TestFixtures.peerMember;
+import static io.wgfabric.agent.TestFixtures.upInterface;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -7,21 +9,16 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.PrivateKey;
-import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.KeyRotation.Phase;
-import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.netmap.Netmap.Member;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -30,22 +27,12 @@ class WireGuardKeysTest {
     private final PrivateKey next = PrivateKey.generate(new SecureRandom());
 
     private static Member self(NodeKeys published, @Nullable Phase phase) {
-        return new Member(
-                NodeId.of(1),
-                new NodeName("n"),
-                Role.PEER,
-                List.of(),
-                published,
-                new NodeEndpoints(List.of(), 51820, 51821),
-                Instant.EPOCH,
-                null,
-                phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1)));
+        KeyRotation rotation = phase == null ? null : new KeyRotation(phase, Instant.EPOCH, new Revision(1));
+        return peerMember(1, published, List.of(), List.of(), Instant.EPOCH, rotation);
     }
 
     private static ActualInterface slot(@Nullable PrivateKey key) {
-        return key == null
-                ? ActualInterface.absent()
-                : new ActualInterface(true, true, 1420, key.publicKey(), 51820, Set.of(), Map.of(), Map.of());
+        return key == null ? ActualInterface.absent() : upInterface(key.publicKey(), Map.of());
     }
 
     private ActualNetwork actual(@Nullable PrivateKey spare) {
@@ -74,10 +61,7 @@ class WireGuardKeysTest {
         assertNull(promoted.next(InterfaceSlot.SPARE));
     }
 
-    /**
-     * Verifies that an old private key is kept for as long as a WireGuard interface still uses it. An agent that
-     * crashes before replacing the interface's key must still recognize the old key after a restart.
-     */
+    /** An agent that crashes before it replaces an interface's key must recognize the old key after a restart. */
     @Test
     void retainsKeyStillInstalledOnInterface() {
         WireGuardKeys withNextKey = keys.withNext(InterfaceSlot.SPARE, next);

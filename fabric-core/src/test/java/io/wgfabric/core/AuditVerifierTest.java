@@ -1,11 +1,12 @@
 package io.wgfabric.core;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
+import io.wgfabric.api.Command;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.RequestId;
@@ -16,34 +17,26 @@ import io.wgfabric.core.state.model.AuditChain;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class AuditVerifierTest {
-    @SuppressWarnings("NullAway.Init")
-    private EmbeddedFabric embedded;
+    @AutoClose
+    private final EmbeddedFabric embedded = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")));
 
     private List<AuditEntry> entries = List.of();
 
     @BeforeEach
     void createEntries() {
-        embedded = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")));
         for (int i = 0; i < 4; i++) {
+            Command command = new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_EXPIRED, 1);
             embedded.fabric()
-                    .submit(
-                            Actor.system("test"),
-                            new RequestId("r" + i),
-                            new InternalCommand.RecordRefusal("join", Rejection.Reason.TOKEN_EXPIRED, 1))
+                    .submit(Actor.system("test"), new RequestId("r" + i), command)
                     .toCompletableFuture()
                     .join();
         }
         entries = embedded.fabric().view().routineAudit();
-    }
-
-    @AfterEach
-    void close() {
-        embedded.close();
     }
 
     /** Verifies the entries as a chain in list order and returns the first error, or null. */
@@ -89,7 +82,7 @@ class AuditVerifierTest {
         List<AuditEntry> altered = new ArrayList<>(entries);
         altered.set(1, changed);
 
-        String error = nonNull(firstError(AuditChain.INITIAL_HASH, altered));
+        String error = requireNonNull(firstError(AuditChain.INITIAL_HASH, altered));
         assertTrue(error.startsWith("entry 2 was modified"), error);
     }
 
@@ -106,12 +99,7 @@ class AuditVerifierTest {
         AuditVerifier verifier = new AuditVerifier();
 
         assertNull(verifier.check(AuditChain.INITIAL_HASH, entries.get(0)));
-        String error = nonNull(verifier.check(AuditChain.INITIAL_HASH, entries.get(1)));
+        String error = requireNonNull(verifier.check(AuditChain.INITIAL_HASH, entries.get(1)));
         assertTrue(error.startsWith("entry 2 does not chain to entry 1"), error);
-    }
-
-    private static String nonNull(@Nullable String text) {
-        assertNotNull(text);
-        return String.valueOf(text);
     }
 }

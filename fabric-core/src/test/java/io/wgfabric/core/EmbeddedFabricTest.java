@@ -13,6 +13,7 @@ import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Limits;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
@@ -48,28 +49,29 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Tests the embedded library in one process: tokens, joins, signed netmaps and key rotation. */
 class EmbeddedFabricTest {
     private static final Actor APPLICATION = Actor.application("test");
 
+    @AutoClose
     private final EmbeddedFabric fabric =
             EmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/24"), Prefix.parse("fd00:1::/64")));
+
+    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    private final NodePresenceTracker presence = new NodePresenceTracker(() -> now);
+    private final LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, () -> now);
     private int requests;
 
-    @AfterEach
-    void close() {
-        fabric.close();
+    private TokenIssuer.IssuedToken token(int uses) {
+        return issue("token" + requests++, CreateTokenRequest.of(Role.PEER, Duration.ofHours(1), uses));
     }
 
-    private TokenIssuer.IssuedToken token(int uses) {
+    private TokenIssuer.IssuedToken issue(String id, CreateTokenRequest request) {
         return fabric.tokens()
-                .issue(
-                        APPLICATION,
-                        new RequestId("token" + requests++),
-                        CreateTokenRequest.of(Role.PEER, Duration.ofHours(1), uses))
+                .issue(APPLICATION, new RequestId(id), request)
                 .toCompletableFuture()
                 .join();
     }
@@ -123,24 +125,13 @@ class EmbeddedFabricTest {
     void invalidCsrDoesNotConsumeToken() {
         TokenIssuer.IssuedToken token = token(1);
         JoinRequest good = request(token.text(), "a", "j1");
+        Bytes csr = Bytes.of(new byte[] {1});
         JoinRequest bad = new JoinRequest(
-                good.request(),
-                good.token(),
-                good.role(),
-                good.name(),
-                good.keys(),
-                good.endpoints(),
-                null,
-                Bytes.of(new byte[] {1}));
+                good.request(), good.token(), good.role(), good.name(), good.keys(), good.endpoints(), null, csr);
         CompletionException thrown = assertThrows(CompletionException.class, () -> join(bad));
-        assertEquals(
-                Reason.INVALID,
-                assertInstanceOf(RejectedException.class, thrown.getCause())
-                        .rejection()
-                        .reason());
-        assertEquals(
-                0,
-                fabric.fabric().view().token(token.token().id()).orElseThrow().used());
+        RejectedException rejected = assertInstanceOf(RejectedException.class, thrown.getCause());
+        assertEquals(Reason.INVALID, rejected.rejection().reason());
+        assertEquals(0, view().token(token.token().id()).orElseThrow().used());
     }
 
     @Test
@@ -159,15 +150,14 @@ class EmbeddedFabricTest {
 
     @Test
     void issuingTokenDoesNotChangeNetmap() {
-        String before = fabric.netmaps().signed(fabric.fabric().view()).orElseThrow();
+        String before = fabric.netmaps().signed(view()).orElseThrow();
         token(1);
-        assertEquals(before, fabric.netmaps().signed(fabric.fabric().view()).orElseThrow());
+        assertEquals(before, fabric.netmaps().signed(view()).orElseThrow());
     }
 
     @Test
     void stateContainsNoPlaintextPrivateKeys() {
-        String state =
-                new String(StateCodec.encode(((StateView) fabric.fabric().view()).state()), StandardCharsets.UTF_8);
+        String state = new String(StateCodec.encode(((StateView) view()).state()), StandardCharsets.UTF_8);
         assertTrue(state.contains("authority-key"));
         // The Base64 prefixes of DER-encoded PKCS #8 keys.
         assertFalse(state.contains("MIGHAgEA") || state.contains("MC4CAQAw") || state.contains("MEECAQAw"), state);
@@ -183,177 +173,115 @@ class EmbeddedFabricTest {
 
     @Test
     void controllerAdvancesRotationThroughAllPhases() {
-        Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
-        InstantSource clock = () -> now[0];
-        NodePresenceTracker presence = new NodePresenceTracker(clock);
-        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         JoinResponse b = join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
 
-        presence.recordHeartbeat(
-                a.node().id(), convergedAt(fabric.fabric().view().revision()));
-        controller.tick();
-        now[0] = now[0].plus(LeaderController.DRAIN_DELAY);
-        controller.tick();
+        presence.recordHeartbeat(a.node().id(), convergedAt(view().revision()));
+        tickAcrossDrainDelay();
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait until every node has converged");
 
-        convergeAndTick(presence, controller, now, a, b);
+        convergeAndTick(a, b);
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
         publish(a, InterfaceSlot.MAIN);
-        convergeAndTick(presence, controller, now, a, b);
-        assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
+        convergeAndTick(a, b);
+        assertTrue(view().node(a.node().id()).orElseThrow().rotation() == null);
     }
 
     @Test
     void rotationSkipsSilentNode() {
-        Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
-        InstantSource clock = () -> now[0];
-        NodePresenceTracker presence = new NodePresenceTracker(clock);
-        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
-        convergeAndTick(presence, controller, now, a);
+        convergeAndTick(a);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait for a node that is only briefly silent");
-        now[0] = now[0].plus(LeaderController.SKIP_SILENT_AFTER);
-        convergeAndTick(presence, controller, now, a);
+        now = now.plus(LeaderController.SKIP_SILENT_AFTER);
+        convergeAndTick(a);
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
 
-    /**
-     * Verifies that tunnels to an offline node do not block a key rotation. Such a tunnel cannot switch to the new key.
-     */
+    /** A tunnel to an offline node cannot switch to the new key, so it must not block a key rotation. */
     @Test
     void rotationIgnoresTunnelsToSilentNode() {
-        Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
-        NodePresenceTracker presence = new NodePresenceTracker(() -> now[0]);
-        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, () -> now[0]);
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         JoinResponse b = join(request(token(0).text(), "b", "j2"));
         presence.recordHeartbeat(b.node().id(), convergedAt(Revision.ZERO));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
-        Revision moveRevision = fabric.fabric().view().revision();
-        Heartbeat waiting = new Heartbeat(
-                1,
-                moveRevision,
-                Revision.ZERO,
-                "test",
-                "test",
-                0,
-                null,
-                null,
-                null,
-                null,
-                List.of(b.node().id()),
-                null);
-        heartbeatAndTick(presence, controller, now, a, waiting);
+        Revision moveRevision = view().revision();
+        List<NodeId> awaited = List.of(b.node().id());
+        Heartbeat waiting =
+                new Heartbeat(1, moveRevision, Revision.ZERO, "test", "test", 0, null, null, null, null, awaited, null);
+        presence.recordHeartbeat(a.node().id(), waiting);
+        tickAcrossDrainDelay();
         assertEquals(
                 KeyRotation.Phase.MOVE_OUT, phase(a), "rotation must wait for a peer that has only just gone silent");
-        now[0] = now[0].plus(LeaderController.SKIP_SILENT_AFTER);
-        heartbeatAndTick(presence, controller, now, a, waiting);
+        now = now.plus(LeaderController.SKIP_SILENT_AFTER);
+        presence.recordHeartbeat(a.node().id(), waiting);
+        tickAcrossDrainDelay();
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
     }
 
-    /**
-     * Verifies that a node that never confirms its new keys delays key rotation only once. A malicious node must not
-     * delay every phase of every rotation.
-     */
+    /** A malicious node that never confirms new keys must not delay every phase of every key rotation. */
     @Test
     void rotationWaitsOnlyOnceForStraggler() {
-        Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
-        NodePresenceTracker presence = new NodePresenceTracker(() -> now[0]);
-        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, () -> now[0]);
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         JoinResponse hostile = join(request(token(0).text(), "b", "j2"));
         submit(new Command.RotateNodeKey(a.node().id()));
         publish(a, InterfaceSlot.SPARE);
         presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
-        convergeAndTick(presence, controller, now, a);
+        convergeAndTick(a);
         assertEquals(KeyRotation.Phase.MOVE_OUT, phase(a));
-        now[0] = now[0].plus(LeaderController.PHASE_TIMEOUT);
+        now = now.plus(LeaderController.PHASE_TIMEOUT);
         presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
-        convergeAndTick(presence, controller, now, a);
-        controller.tick();
-        now[0] = now[0].plus(LeaderController.DRAIN_DELAY);
-        controller.tick();
+        convergeAndTick(a);
+        tickAcrossDrainDelay();
         assertEquals(KeyRotation.Phase.REKEY_MAIN, phase(a));
 
         publish(a, InterfaceSlot.MAIN);
         presence.recordHeartbeat(hostile.node().id(), convergedAt(Revision.ZERO));
-        convergeAndTick(presence, controller, now, a);
-        assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
-    }
-
-    private static void heartbeatAndTick(
-            NodePresenceTracker presence,
-            LeaderController controller,
-            Instant[] now,
-            JoinResponse node,
-            Heartbeat heartbeat) {
-        presence.recordHeartbeat(node.node().id(), heartbeat);
-        controller.tick();
-        now[0] = now[0].plus(LeaderController.DRAIN_DELAY);
-        controller.tick();
+        convergeAndTick(a);
+        assertTrue(view().node(a.node().id()).orElseThrow().rotation() == null);
     }
 
     @Test
     void abortsRotationOfOfflineNode() {
-        Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
-        InstantSource clock = () -> now[0];
-        NodePresenceTracker presence = new NodePresenceTracker(clock);
-        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
         controller.tick();
-        now[0] = now[0].plus(NodePresenceTracker.OFFLINE_AFTER);
+        now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
         controller.tick();
-        assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
+        assertTrue(view().node(a.node().id()).orElseThrow().rotation() == null);
     }
 
     @Test
     void abortsRotationWhenPhaseTimesOut() {
-        Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
-        InstantSource clock = () -> now[0];
-        NodePresenceTracker presence = new NodePresenceTracker(clock);
-        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
         JoinResponse a = join(request(token(0).text(), "a", "j1"));
         submit(new Command.RotateNodeKey(a.node().id()));
         controller.tick();
-        now[0] = now[0].plus(LeaderController.PHASE_TIMEOUT);
+        now = now.plus(LeaderController.PHASE_TIMEOUT);
         presence.recordHeartbeat(a.node().id(), convergedAt(Revision.ZERO));
         controller.tick();
-        assertTrue(fabric.fabric().view().node(a.node().id()).orElseThrow().rotation() == null);
+        assertTrue(view().node(a.node().id()).orElseThrow().rotation() == null);
     }
 
     @Test
     void removesOfflineEphemeralNode() {
-        Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
-        InstantSource clock = () -> now[0];
-        NodePresenceTracker presence = new NodePresenceTracker(clock);
-        LeaderController controller = new LeaderController(fabric.fabric(), log(), presence, clock);
-        TokenIssuer.IssuedToken token = fabric.tokens()
-                .issue(
-                        APPLICATION,
-                        new RequestId("ephemeral"),
-                        new CreateTokenRequest("peer", null, 0, null, null, true, null, null, null))
-                .toCompletableFuture()
-                .join();
+        var token = issue("ephemeral", new CreateTokenRequest("peer", null, 0, null, null, true, null, null, null));
         JoinResponse online = join(request(token.text(), "stays", "j1"));
         JoinResponse offline = join(request(token.text(), "goes", "j2"));
         controller.tick();
-        now[0] = now[0].plus(Limits.DEFAULT_EPHEMERAL_GRACE).minusMillis(1);
+        now = now.plus(Limits.DEFAULT_EPHEMERAL_GRACE).minusMillis(1);
         presence.recordHeartbeat(online.node().id(), convergedAt(Revision.ZERO));
         controller.tick();
-        assertTrue(fabric.fabric().view().node(offline.node().id()).isPresent());
-        now[0] = now[0].plusMillis(1);
+        assertTrue(view().node(offline.node().id()).isPresent());
+        now = now.plusMillis(1);
         controller.tick();
-        assertTrue(fabric.fabric().view().node(offline.node().id()).isEmpty());
-        assertTrue(fabric.fabric().view().node(online.node().id()).isPresent());
+        assertTrue(view().node(offline.node().id()).isEmpty());
+        assertTrue(view().node(online.node().id()).isPresent());
     }
 
     private ReplicatedLog log() {
@@ -361,22 +289,25 @@ class EmbeddedFabricTest {
     }
 
     private KeyRotation.Phase phase(JoinResponse node) {
-        FabricView view = fabric.fabric().view();
-        KeyRotation rotation = view.node(node.node().id()).orElseThrow().rotation();
-        if (rotation == null) {
-            throw new AssertionError("expected a key rotation in progress");
-        }
-        return rotation.phase();
+        KeyRotation rotation = view().node(node.node().id()).orElseThrow().rotation();
+        return Objects.requireNonNull(rotation, "expected a key rotation in progress")
+                .phase();
     }
 
-    private void convergeAndTick(
-            NodePresenceTracker presence, LeaderController controller, Instant[] now, JoinResponse... nodes) {
+    private FabricView view() {
+        return fabric.fabric().view();
+    }
+
+    private void convergeAndTick(JoinResponse... nodes) {
         for (JoinResponse node : nodes) {
-            presence.recordHeartbeat(
-                    node.node().id(), convergedAt(fabric.fabric().view().revision()));
+            presence.recordHeartbeat(node.node().id(), convergedAt(view().revision()));
         }
+        tickAcrossDrainDelay();
+    }
+
+    private void tickAcrossDrainDelay() {
         controller.tick();
-        now[0] = now[0].plus(LeaderController.DRAIN_DELAY);
+        now = now.plus(LeaderController.DRAIN_DELAY);
         controller.tick();
     }
 
@@ -396,10 +327,7 @@ class EmbeddedFabricTest {
                 .orThrow();
     }
 
-    /**
-     * Verifies that the hash of a large cluster state is computed only every thousand revisions. Otherwise status
-     * requests could keep a manager busy.
-     */
+    /** Hashing a large cluster state at every revision would let status requests keep a manager busy. */
     @Test
     void largeStateIsDigestedEveryThousandRevisions() {
         try (ReplicatedFabric replicated = ReplicatedFabric.open(new InMemoryReplicatedLog(), InstantSource.system())) {
@@ -409,11 +337,9 @@ class EmbeddedFabricTest {
                             new Revision(4_500),
                             replicated.digestView().orElseThrow().stateVersion().revision());
                 }
+                Command command = new InternalCommand.RecordRefusal("join", Reason.TOKEN_EXPIRED, 1);
                 var unused = replicated
-                        .submit(
-                                APPLICATION,
-                                new RequestId("r" + i),
-                                new InternalCommand.RecordRefusal("join", Reason.TOKEN_EXPIRED, 1))
+                        .submit(APPLICATION, new RequestId("r" + i), command)
                         .toCompletableFuture()
                         .join();
             }

@@ -1,5 +1,6 @@
 package io.wgfabric.core;
 
+import static io.wgfabric.core.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -43,22 +44,18 @@ import io.wgfabric.core.state.InternalCommand.OfferRoutes;
 import io.wgfabric.core.wire.JoinRequest;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks how much work a manager does when a node joins the cluster. The units are hardware-independent: commands,
- * decodes, signatures, bytes and allocated memory. This catches performance regressions without timing anything.
- */
+/** Checks how much work a manager does per node join, counted in commands, signatures and bytes rather than time. */
 class NodeJoinCostTest {
     private static final List<Prefix> POOLS = List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77:1::/48"));
     private static final int SMALL_CLUSTER = 50;
@@ -86,11 +83,13 @@ class NodeJoinCostTest {
     private long commandBytes;
     private int joined;
 
+    @AutoClose
     private final EmbeddedFabric fabric = EmbeddedFabric.open(
             countingLog(new InMemoryReplicatedLog()),
             POOLS,
             Bytes.of(SecretCipher.generateKey()),
             InstantSource.system());
+
     private final String token = fabric.tokens()
             .issue(
                     Actor.application("test"),
@@ -100,33 +99,26 @@ class NodeJoinCostTest {
             .join()
             .text();
 
-    @AfterEach
-    void close() {
-        fabric.close();
-    }
-
     private ReplicatedLog countingLog(ReplicatedLog log) {
-        return (ReplicatedLog) Proxy.newProxyInstance(
-                ReplicatedLog.class.getClassLoader(),
-                new Class<?>[] {ReplicatedLog.class},
-                (proxy, method, arguments) -> {
-                    if (method.getName().equals("append")) {
-                        commands++;
-                        commandBytes += ((byte[]) arguments[0]).length;
-                    }
-                    try {
-                        return method.invoke(log, arguments);
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                });
+        return Stubs.stub(ReplicatedLog.class, (proxy, method, arguments) -> {
+            if (method.getName().equals("append")) {
+                commands++;
+                commandBytes += ((byte[]) arguments[0]).length;
+            }
+            try {
+                return method.invoke(log, arguments);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
+        });
     }
 
-    private void join() {
-        join(List.of());
+    private void growTo(int members) {
+        while (joined < members) {
+            join(List.of());
+        }
     }
 
-    /** Joins a node with the given endpoints and returns its ID. */
     private NodeId join(List<Address> endpoints) {
         joined++;
         JoinRequest request = new JoinRequest(
@@ -161,9 +153,7 @@ class NodeJoinCostTest {
 
     /** Grows the cluster to the given size, then measures the average cost of further joins. */
     private JoinCost measureJoins(int members) throws Exception {
-        while (joined < members) {
-            join();
-        }
+        growTo(members);
         NetmapVerifier verifier =
                 new NetmapVerifier(fabric.keyring().cluster(), fabric.keyring()::trustBundle, InstantSource.system());
         VerifiedNetmap verified = verifier.verify(published().signed(), 1);
@@ -177,7 +167,7 @@ class NodeJoinCostTest {
         for (int i = 0; i < JOINS; i++) {
             StateVersion previousVersion = published().stateVersion();
             long allocatedBefore = allocated();
-            join();
+            join(List.of());
             PublishedNetmap current = published();
             managerAllocation += allocated() - allocatedBefore;
             for (int watcher = 0; watcher < WATCHERS; watcher++) {
@@ -230,22 +220,14 @@ class NodeJoinCostTest {
     }
 
     private void submit(Command command) {
-        var unused = fabric.fabric()
-                .submit(Actor.application("test"), new RequestId("command" + commands), command)
-                .toCompletableFuture()
-                .join()
-                .orThrow();
+        submitTo(fabric.fabric(), Actor.application("test"), "command" + commands, command);
     }
 
     /** Returns the average bytes that a manager allocates per join at the given cluster size. */
     private double allocationPerJoin(int members) {
-        while (joined < members) {
-            join();
-        }
+        growTo(members);
         long allocatedBefore = allocated();
-        for (int i = 0; i < JOINS; i++) {
-            join();
-        }
+        growTo(joined + JOINS);
         return (double) (allocated() - allocatedBefore) / JOINS;
     }
 
@@ -276,19 +258,14 @@ class NodeJoinCostTest {
                 fabric.netmaps().atLeast(current.stateVersion(), current, node).orElseThrow());
     }
 
-    /**
-     * Verifies that an access policy change re-signs only the netmaps of the affected nodes. Also prints the
-     * measurements for the table in docs/POLICY.md.
-     */
+    /** Also prints the cost of an access policy change for the table in docs/POLICY.md. */
     @Test
     void policyChangeSignsOnlyAffectedNetmaps() {
         NodeId hub = join(List.of(PUBLIC_ADDRESS));
         submit(new OfferRoutes(hub, POOLS));
         submit(new SetHub(hub, true));
         for (int size : new int[] {10, 100, 1_000}) {
-            while (joined < size) {
-                join();
-            }
+            growTo(size);
             for (Topology topology : List.of(Topology.MESH, Topology.HUB)) {
                 submit(new SetMeshPolicy(new MeshSettings(topology, null)));
                 Map<NodeId, PublishedNetmap> before = allowPort("tcp/80");
@@ -320,12 +297,13 @@ class NodeJoinCostTest {
                 List.of(PortRange.parse(port)));
         submit(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)));
         FabricView view = fabric.fabric().view();
-        return view.nodes().stream()
-                .collect(Collectors.toMap(
-                        Node::id,
-                        node -> fabric.netmaps()
-                                .at(view, node.id(), StateVersion.NONE)
-                                .orElseThrow()));
+        Map<NodeId, PublishedNetmap> netmaps = new HashMap<>();
+        for (Node node : view.nodes()) {
+            netmaps.put(
+                    node.id(),
+                    fabric.netmaps().at(view, node.id(), StateVersion.NONE).orElseThrow());
+        }
+        return netmaps;
     }
 
     private static void assertAtMost(double limit, double measured, String description) {

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.routing.Iproute2Client;
+import io.wgfabric.agent.routing.Iproute2Client.LinkSnapshot;
+import io.wgfabric.agent.routing.Iproute2Client.LinkState;
 import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
@@ -19,17 +21,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests how many subprocesses the WireGuard backend starts to read and apply state with a cold cache. Time is not
- * measured because it depends on the machine.
- */
+/** Tests how many subprocesses the WireGuard backend starts to read and apply state with a cold cache. */
 @Timeout(180)
 @Tag("host")
 class BackendSubprocessCountTest {
@@ -39,26 +37,13 @@ class BackendSubprocessCountTest {
     @SuppressWarnings("NullAway.Init")
     private Path tempDir;
 
-    @SuppressWarnings("NullAway.Init")
-    private WireGuardTestbed testbed;
-
-    @BeforeEach
-    void openTestbed() {
-        testbed = WireGuardTestbed.open();
-    }
-
-    @AfterEach
-    void closeTestbed() {
-        if (testbed != null) {
-            testbed.close();
-        }
-    }
+    @AutoClose
+    private final WireGuardTestbed testbed = WireGuardTestbed.open();
 
     private Path commandLog() {
         return tempDir.resolve("started");
     }
 
-    /** Adds a node that logs the name of every subprocess it starts. */
     private Node addLoggedNode() {
         Node node = testbed.add("a");
         String logScript = "echo \"$5\" >> " + commandLog() + "; exec \"$@\"";
@@ -112,14 +97,12 @@ class BackendSubprocessCountTest {
 
             assertEquals(Set.of(key), filtered.peers().keySet());
             assertEquals(all.main().publicKey(), filtered.publicKey());
-            assertEquals(
-                    all.filterPeers(Set.of(key)).main().peers().values().stream()
-                            .map(ActualPeer::allowedIps)
-                            .toList(),
-                    filtered.peers().values().stream()
-                            .map(ActualPeer::allowedIps)
-                            .toList());
+            assertEquals(allowedIps(all.filterPeers(Set.of(key)).main()), allowedIps(filtered));
         }
+    }
+
+    private static List<Set<Prefix>> allowedIps(ActualInterface iface) {
+        return iface.peers().values().stream().map(ActualPeer::allowedIps).toList();
     }
 
     @Test
@@ -146,10 +129,7 @@ class BackendSubprocessCountTest {
         assertEquals(new IpRoute(v6Prefix, node.v6), after.spare().routes().get(v6Prefix));
     }
 
-    /**
-     * Verifies that batched {@code ip} output is parsed separately for each interface and address family. When
-     * {@code ip} lists both address families together, it does not label the family of a default route.
-     */
+    /** When {@code ip} lists both address families together, it does not label the family of a default route. */
     @Test
     void parsesBatchOutputPerInterfaceAndFamily() {
         String text = """
@@ -166,19 +146,15 @@ class BackendSubprocessCountTest {
                 """;
         var snapshots = Iproute2Client.parse(text);
         assertEquals(Set.of("wgf0", "wgf1"), snapshots.keySet());
-        assertEquals(
-                new Iproute2Client.LinkSnapshot(
-                        new Iproute2Client.LinkState(true, 1420, Set.of(Address.parse("100.64.0.1"))),
-                        Map.of(
-                                Prefix.parse("0.0.0.0/0"),
-                                new IpRoute(Prefix.parse("0.0.0.0/0"), Address.parse("100.64.0.1")),
-                                Prefix.parse("100.64.0.0/16"),
-                                new IpRoute(Prefix.parse("100.64.0.0/16"), Address.parse("100.64.0.1")),
-                                Prefix.parse("::/0"),
-                                new IpRoute(Prefix.parse("::/0"), Address.parse("fd77:1::1")))),
-                snapshots.get("wgf0"));
-        assertEquals(
-                new Iproute2Client.LinkSnapshot(new Iproute2Client.LinkState(false, 1400, Set.of()), Map.of()),
-                snapshots.get("wgf1"));
+        Address v4 = Address.parse("100.64.0.1");
+        Map<Prefix, IpRoute> routes = Map.of(
+                Prefix.parse("0.0.0.0/0"),
+                new IpRoute(Prefix.parse("0.0.0.0/0"), v4),
+                Prefix.parse("100.64.0.0/16"),
+                new IpRoute(Prefix.parse("100.64.0.0/16"), v4),
+                Prefix.parse("::/0"),
+                new IpRoute(Prefix.parse("::/0"), Address.parse("fd77:1::1")));
+        assertEquals(new LinkSnapshot(new LinkState(true, 1420, Set.of(v4)), routes), snapshots.get("wgf0"));
+        assertEquals(new LinkSnapshot(new LinkState(false, 1400, Set.of()), Map.of()), snapshots.get("wgf1"));
     }
 }

@@ -21,10 +21,7 @@ final class CrashingAgentProcess {
 
     private CrashingAgentProcess() {}
 
-    /**
-     * Applies the WireGuard changes of one key rotation stage and halts after the given number of changes. Expects
-     * these arguments: interface, namespace, stage, the peer's underlay address, and the number of changes.
-     */
+    /** Takes these arguments: interface, namespace, stage, the peer's underlay address, and the number of changes. */
     public static void main(String[] args) {
         WireGuardBackend backend = WireGuardBackendFactory.open(
                 args[0], KeyRotationTestStage.keys(), List.of("ip", "netns", "exec", args[1]));
@@ -41,11 +38,8 @@ final class CrashingAgentProcess {
         List<String> entries = new ArrayList<>();
         for (Class<?> type :
                 List.of(CrashingAgentProcess.class, WireGuardBackendFactory.class, Address.class, X25519.class)) {
-            entries.add(Path.of(type.getProtectionDomain()
-                            .getCodeSource()
-                            .getLocation()
-                            .toURI())
-                    .toString());
+            var location = type.getProtectionDomain().getCodeSource().getLocation();
+            entries.add(Path.of(location.toURI()).toString());
         }
         return String.join(":", entries);
     }

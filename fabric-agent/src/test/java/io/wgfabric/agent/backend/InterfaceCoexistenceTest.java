@@ -67,10 +67,7 @@ class InterfaceCoexistenceTest {
         }
     }
 
-    /**
-     * Verifies that an interface name in use in another network namespace is detected before the node joins. By
-     * default, userspace WireGuard shares one socket directory across all network namespaces.
-     */
+    /** By default, userspace WireGuard shares one socket directory across all network namespaces. */
     @Test
     void detectsNameConflictAcrossNamespacesBeforeJoin() {
         try (WireGuardTestbed testbed = WireGuardTestbed.open()) {

@@ -1,10 +1,9 @@
 package io.wgfabric.agent.backend;
 
+import static io.wgfabric.agent.TestFixtures.assertFailsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.system.NetworkConfigException;
@@ -17,11 +16,11 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -45,19 +44,8 @@ class KernelWireGuardBackendTest {
     @TempDir
     private Path tempDir = Path.of("");
 
-    private WireGuardTestbed testbed;
-
-    @BeforeEach
-    void openTestbed() {
-        testbed = WireGuardTestbed.open();
-    }
-
-    @AfterEach
-    void closeTestbed() {
-        if (testbed != null) {
-            testbed.close();
-        }
-    }
+    @AutoClose
+    private final WireGuardTestbed testbed = WireGuardTestbed.open();
 
     private Node addNode(String id) throws IOException {
         Node node = testbed.add(id);
@@ -124,8 +112,7 @@ class KernelWireGuardBackendTest {
         testbed.converge();
         Node other = testbed.addInSameNamespace(a, "x");
         useKernelBackend(other);
-        NetworkConfigException e = assertThrows(NetworkConfigException.class, other::reconcile);
-        assertTrue(String.valueOf(e.getMessage()).contains("UDP port 51820"), e.getMessage());
+        assertFailsWith(NetworkConfigException.class, "UDP port 51820", other::reconcile);
         assertFalse(other.backend().read().main().exists());
     }
 
@@ -134,9 +121,7 @@ class KernelWireGuardBackendTest {
         Node a = addNode("a");
         testbed.converge();
         a.ownKeys.clear();
-        NetworkConfigException e = assertThrows(
-                NetworkConfigException.class,
-                () -> WireGuardBackendFactory.open(a.interfaceName, Set.of(), a.prefix()));
-        assertTrue(String.valueOf(e.getMessage()).contains("does not belong to this node"), e.getMessage());
+        Executable open = () -> WireGuardBackendFactory.open(a.interfaceName, Set.of(), a.prefix());
+        assertFailsWith(NetworkConfigException.class, "does not belong to this node", open);
     }
 }

@@ -58,17 +58,10 @@ final class MeshColdStartBenchmark implements AutoCloseable {
             int pairs, int connected, double median, double p99, double max, double cpuSeconds, long handshakeBytes) {
         @Override
         public String toString() {
+            String format = "%d of %d pairs connected: median %.2f s, p99 %.2f s, max %.2f"
+                    + " s; WireGuard CPU time %.1f s, handshake traffic %d kB";
             return String.format(
-                    Locale.ROOT,
-                    "%d of %d pairs connected: median %.2f s, p99 %.2f s, max %.2f"
-                            + " s; WireGuard CPU time %.1f s, handshake traffic %d kB",
-                    connected,
-                    pairs,
-                    median,
-                    p99,
-                    max,
-                    cpuSeconds,
-                    handshakeBytes / 1000);
+                    Locale.ROOT, format, connected, pairs, median, p99, max, cpuSeconds, handshakeBytes / 1000);
         }
     }
 
@@ -172,15 +165,11 @@ final class MeshColdStartBenchmark implements AutoCloseable {
         check(host.run("ip", "netns", "exec", tag, "sysctl", "-q", "-w", "net.ipv4.ip_forward=1"));
         for (int number = 0; number < count; number++) {
             check(host.run("ip", "netns", "add", tag + "-" + number));
-            router.append("link add v").append(number).append(" type veth peer name eth0 netns ");
-            router.append(tag).append('-').append(number).append('\n');
-            router.append("link set v").append(number).append(" up\n");
-            router.append("addr add 169.254.1.1/32 dev v").append(number).append('\n');
-            router.append("route add ")
-                    .append(underlay(number))
-                    .append("/32 dev v")
-                    .append(number)
-                    .append('\n');
+            String port = "v" + number;
+            router.append("link add " + port + " type veth peer name eth0 netns " + tag + "-" + number + "\n");
+            router.append("link set " + port + " up\n");
+            router.append("addr add 169.254.1.1/32 dev " + port + "\n");
+            router.append("route add " + underlay(number) + "/32 dev " + port + "\n");
         }
         batch(tag, router.toString());
         for (int number = 0; number < count; number++) {
@@ -244,14 +233,9 @@ final class MeshColdStartBenchmark implements AutoCloseable {
                 .mapToLong(time -> time)
                 .sorted()
                 .toArray();
-        return new Result(
-                pairs,
-                times.length,
-                percentile(times, 0.5),
-                percentile(times, 0.99),
-                percentile(times, 1.0),
-                cpuSeconds,
-                bytes);
+        double median = percentile(times, 0.5);
+        double p99 = percentile(times, 0.99);
+        return new Result(pairs, times.length, median, p99, percentile(times, 1.0), cpuSeconds, bytes);
     }
 
     private int connectedPairs() {

@@ -7,10 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Tests starting a mesh all at once, with more nodes than the limit on concurrent WireGuard handshakes. Run
- * {@link MeshColdStartBenchmark} manually for larger meshes.
- */
+/** Tests starting a mesh all at once, with more nodes than the limit on concurrent WireGuard handshakes. */
 @Tag("host")
 class MeshColdStartTest {
     private static final int NODES = HandshakePacer.MAX_CONCURRENT + 4;

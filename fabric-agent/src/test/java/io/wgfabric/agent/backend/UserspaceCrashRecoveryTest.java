@@ -3,6 +3,7 @@ package io.wgfabric.agent.backend;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.agent.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
@@ -10,6 +11,7 @@ import io.wgfabric.agent.wireguard.DesiredNetwork;
 import io.wgfabric.agent.wireguard.KeyRotationTestStage;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.Reconciler;
+import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,47 +19,30 @@ import java.util.List;
 import java.util.TreeMap;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Crashes the agent after each change of a key rotation on real WireGuard, and checks that it recovers to the same
- * state.
- */
+/** Crashes the agent after each change of a key rotation on real WireGuard, and checks that it recovers. */
 @Timeout(600)
 @Tag("host")
 class UserspaceCrashRecoveryTest {
-    private WireGuardTestbed testbed;
-
-    @BeforeEach
-    void openTestbed() {
-        testbed = WireGuardTestbed.open();
-    }
-
-    @AfterEach
-    void closeTestbed() {
-        if (testbed != null) {
-            testbed.close();
-        }
-    }
+    @AutoClose
+    private final WireGuardTestbed testbed = WireGuardTestbed.open();
 
     @Test
     void convergesToSameStateAfterAnyCrash() throws Exception {
-        WireGuardTestbed.Node node = testbed.add("n");
-        WireGuardTestbed.Node peer = testbed.add("p");
+        Node node = testbed.add("n");
+        Node peer = testbed.add("p");
         node.ownKeys.addAll(KeyRotationTestStage.keys());
         peer.ownKeys.addAll(KeyRotationTestStage.keys());
         int crashes = crashAfterEachChange(KeyRotationTestStage.INITIAL, null, node, peer);
-        WireGuardTestbed.PingStream forward = node.startPing(
-                KeyRotationTestStage.INITIAL.peerState().addresses().get(0));
-        WireGuardTestbed.PingStream reverse =
-                peer.startPing(KeyRotationTestStage.INITIAL.peerState().peers().get(0).allowedIps().stream()
-                        .findFirst()
-                        .orElseThrow()
-                        .address());
+        DesiredNetwork peerState = KeyRotationTestStage.INITIAL.peerState();
+        Prefix nodePrefix = peerState.peers().get(0).allowedIps().iterator().next();
+        WireGuardTestbed.PingStream forward =
+                node.startPing(peerState.addresses().get(0));
+        WireGuardTestbed.PingStream reverse = peer.startPing(nodePrefix.address());
         KeyRotationTestStage previous = KeyRotationTestStage.INITIAL;
         for (KeyRotationTestStage stage :
                 List.of(KeyRotationTestStage.values()).subList(1, KeyRotationTestStage.values().length)) {
@@ -74,10 +59,7 @@ class UserspaceCrashRecoveryTest {
 
     /** Moves the agent to a key rotation stage, crashing it after each change, and returns the crash count. */
     private static int crashAfterEachChange(
-            KeyRotationTestStage stage,
-            @Nullable KeyRotationTestStage previous,
-            WireGuardTestbed.Node node,
-            WireGuardTestbed.Node peer)
+            KeyRotationTestStage stage, @Nullable KeyRotationTestStage previous, Node node, Node peer)
             throws Exception {
         boolean crashed = true;
         int changes = 0;
@@ -100,7 +82,7 @@ class UserspaceCrashRecoveryTest {
         return changes - 1;
     }
 
-    private static void converge(KeyRotationTestStage stage, WireGuardTestbed.Node node, WireGuardTestbed.Node peer) {
+    private static void converge(KeyRotationTestStage stage, Node node, Node peer) {
         Awaitility.await()
                 .atMost(Duration.ofSeconds(45))
                 .pollDelay(Duration.ZERO)
@@ -111,7 +93,7 @@ class UserspaceCrashRecoveryTest {
                 });
     }
 
-    private static boolean reconcile(DesiredNetwork desired, WireGuardTestbed.Node node) {
+    private static boolean reconcile(DesiredNetwork desired, Node node) {
         ReconcilePlan plan = Reconciler.reconcile(desired, node.backend().read(), Instant.now());
         node.backend().apply(plan.changes());
         node.backend().applyRouting(WireGuardTestbed.routeConfig(desired));

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.backend;
 
+import static io.wgfabric.agent.TestFixtures.testPsk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -16,7 +17,6 @@ import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.agent.wireguard.InterfaceKey;
 import io.wgfabric.agent.wireguard.NetworkChange;
-import io.wgfabric.agent.wireguard.PresharedKey;
 import io.wgfabric.agent.wireguard.ReconcilePlan;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import java.io.IOException;
@@ -27,8 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,19 +37,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @Tag("host")
 class UserspaceWireGuardBackendTest {
-    private WireGuardTestbed testbed;
-
-    @BeforeEach
-    void openTestbed() {
-        testbed = WireGuardTestbed.open();
-    }
-
-    @AfterEach
-    void closeTestbed() {
-        if (testbed != null) {
-            testbed.close();
-        }
-    }
+    @AutoClose
+    private final WireGuardTestbed testbed = WireGuardTestbed.open();
 
     @Test
     void connectsTwoNodesOverIpv4AndIpv6() {
@@ -111,37 +99,22 @@ class UserspaceWireGuardBackendTest {
                 "the removed peer should also be removed from the IPv4-only node");
     }
 
-    /**
-     * Verifies that the backend fails quickly if the userspace WireGuard process exits right after starting. Simulates
-     * wireguard-go running out of inotify instances: it exits right after starting, which deletes the interface.
-     */
+    /** Simulates wireguard-go running out of inotify instances: it exits at once, which deletes the interface. */
     @Test
     void failsFastIfProcessExitsImmediately(@TempDir Path tempDir) throws IOException {
         Path program = Files.writeString(tempDir.resolve("ends"), "#!/bin/sh\nexit 0\n");
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
         ProcessRunner runner = new ProcessRunner(List.of());
-        UserspaceWireGuardBackend backend = new UserspaceWireGuardBackend(
-                new InterfaceNames("wgfends0", "wgfends1"),
-                Set.of(),
-                runner,
-                new Iproute2Client(runner),
-                program.toString());
-        NetworkConfigException e = assertThrows(NetworkConfigException.class, () -> backend.create("wgfends0"));
-        String message = String.valueOf(e.getMessage());
+        InterfaceNames names = new InterfaceNames("wgfends0", "wgfends1");
+        var backend =
+                new UserspaceWireGuardBackend(names, Set.of(), runner, new Iproute2Client(runner), program.toString());
+
+        String message = failureMessage(() -> backend.create("wgfends0"));
         assertTrue(message.contains("exited immediately after starting for interface wgfends0"), message);
         assertTrue(message.contains("fs.inotify.max_user_instances"), message);
     }
 
-    private static PresharedKey psk(int value) {
-        byte[] bytes = new byte[PresharedKey.BYTES];
-        bytes[5] = (byte) value;
-        return PresharedKey.of(bytes);
-    }
-
-    /**
-     * Verifies that changing a tunnel's PSK loses no packets. A new PSK applies to the next handshake. The live session
-     * continues, so the two ends need not be updated simultaneously.
-     */
+    /** A new PSK applies only to the next handshake, so the two ends need not be updated simultaneously. */
     @Test
     void changesPskWithoutPacketLoss() {
         Node a = testbed.add("a");
@@ -151,11 +124,11 @@ class UserspaceWireGuardBackendTest {
         WireGuardTestbed.PingStream ping = a.startPing(b.v4);
         for (int round = 1; round <= 5; round++) {
             for (Node node : List.of(a, b)) {
-                node.psk = psk(round);
+                node.psk = testPsk(round);
                 node.reconcile();
                 ActualPeer peer =
                         node.backend().read().main().peers().values().iterator().next();
-                assertEquals(psk(round), peer.presharedKey());
+                assertEquals(testPsk(round), peer.presharedKey());
                 assertEquals(List.of(), node.reconcile().changes());
             }
         }
@@ -167,14 +140,14 @@ class UserspaceWireGuardBackendTest {
     void blocksTrafficWithoutMatchingPsk() {
         Node a = testbed.add("a");
         Node b = testbed.add("b");
-        a.psk = psk(1);
+        a.psk = testPsk(1);
         b.psk = null;
         testbed.applyAll();
         assertEquals(Set.of(), b.backend().read().main().peers().keySet());
-        b.psk = psk(2);
+        b.psk = testPsk(2);
         testbed.applyAll();
         assertEquals(3, a.countLostPings(3, b.v4));
-        b.psk = psk(1);
+        b.psk = testPsk(1);
         testbed.converge();
         a.awaitPing(b.v4);
         assertEquals(0, a.countLostPings(20, b.v4));
@@ -353,8 +326,7 @@ class UserspaceWireGuardBackendTest {
                 }
             }
         }
-        var oldKeys =
-                rotating.stream().map(UserspaceWireGuardBackendTest::mainKey).toList();
+        List<String> oldKeys = mainKeys(rotating);
         nodes.forEach(node -> node.spare = node.newKey(51821));
         testbed.applyAll();
         setPairSlots(nodes, rotating, ActualNetwork.SPARE);
@@ -366,9 +338,7 @@ class UserspaceWireGuardBackendTest {
             node.main = node.newKey(51820);
         });
         testbed.converge();
-        assertNotEquals(
-                oldKeys,
-                rotating.stream().map(UserspaceWireGuardBackendTest::mainKey).toList());
+        assertNotEquals(oldKeys, mainKeys(rotating));
         setPairSlots(nodes, rotating, ActualNetwork.MAIN);
         testbed.converge();
         nodes.forEach(node -> node.spare = null);
@@ -392,7 +362,9 @@ class UserspaceWireGuardBackendTest {
         }
     }
 
-    private static Object mainKey(Node node) {
-        return String.valueOf(node.backend().read().main().publicKey());
+    private static List<String> mainKeys(List<Node> nodes) {
+        return nodes.stream()
+                .map(node -> String.valueOf(node.backend().read().main().publicKey()))
+                .toList();
     }
 }

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.backend;
 
+import static io.wgfabric.agent.TestFixtures.assertFailsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 class WireGuardCodecsTest {
@@ -47,13 +49,17 @@ class WireGuardCodecsTest {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
+    private static String text(byte[] ascii) {
+        return new String(ascii, StandardCharsets.US_ASCII);
+    }
+
     private static PrivateKey key() {
         return PrivateKey.of(Base64.getDecoder().decode(PRIVATE));
     }
 
     @Test
     void parsesUapiResponseAndWipesPrivateKey() {
-        String hex = new String(key().secretHex(), StandardCharsets.US_ASCII);
+        String hex = text(key().secretHex());
         byte[] response = ascii("private_key=" + hex + "\nlisten_port=51820\npublic_key=" + PEER_HEX
                 + "\npreshared_key=00\nprotocol_version=1\nendpoint=[fe80::1%3]:51820\nlast_handshake_time_sec=7\n"
                 + "last_handshake_time_nsec=9\ntx_bytes=11\nrx_bytes=13\npersistent_keepalive_interval=25\n"
@@ -64,7 +70,7 @@ class WireGuardCodecsTest {
         ActualPeer peer = new ActualPeer(
                 Set.of(V4, V6), Endpoint.parse("[fe80::1]:51820"), 25, Instant.ofEpochSecond(7, 9), 13, 11);
         assertEquals(peer, state.peers().get(PEER));
-        assertFalse(new String(response, StandardCharsets.US_ASCII).contains(hex));
+        assertFalse(text(response).contains(hex));
         assertEquals(0, UapiCodec.errno(response));
         assertEquals(98, UapiCodec.errno(ascii("errno=-98\n\n")));
         assertEquals(-1, UapiCodec.errno(ascii("listen_port=1\n")));
@@ -73,7 +79,7 @@ class WireGuardCodecsTest {
     @Test
     void parsesAndWipesPsksInBothFormats() {
         PresharedKey key = PresharedKey.of(HexFormat.of().parseHex("5e".repeat(32)));
-        String hex = new String(key.secretHex(), StandardCharsets.US_ASCII);
+        String hex = text(key.secretHex());
         byte[] response = ascii("private_key=" + "0".repeat(64) + "\npublic_key=" + "11".repeat(32)
                 + "\npreshared_key=" + "0".repeat(64) + "\npublic_key="
                 + HexFormat.of().formatHex(PUBLIC.bytes())
@@ -83,9 +89,9 @@ class WireGuardCodecsTest {
                 new ActualPeer(Set.of(), null, 0, null, 0, 0, key),
                 userspace.peers().get(PUBLIC));
         assertEquals(2, userspace.peers().size());
-        assertFalse(new String(response, StandardCharsets.US_ASCII).contains(hex));
+        assertFalse(text(response).contains(hex));
 
-        String base64 = new String(key.secretBase64(), StandardCharsets.US_ASCII);
+        String base64 = text(key.secretBase64());
         byte[] dump = ascii(PRIVATE + "\t" + PUBLIC + "\t51820\toff\n" + PEER
                 + "\t(none)\t(none)\t(none)\t0\t0\t0\toff\n" + PUBLIC + "\t" + base64
                 + "\t(none)\t(none)\t0\t0\t0\toff\n");
@@ -93,7 +99,7 @@ class WireGuardCodecsTest {
         assertEquals(
                 new ActualPeer(Set.of(), null, 0, null, 0, 0, key), tool.peers().get(PUBLIC));
         assertEquals(new ActualPeer(Set.of(), null, 0, null, 0, 0), tool.peers().get(PEER));
-        String scrubbed = new String(dump, StandardCharsets.US_ASCII);
+        String scrubbed = text(dump);
         assertFalse(scrubbed.contains("\t" + base64), scrubbed);
         assertFalse(tool.toString().contains(base64), tool.toString());
     }
@@ -101,23 +107,18 @@ class WireGuardCodecsTest {
     @Test
     void encodesPsksInBothFormats() {
         PresharedKey key = PresharedKey.of(HexFormat.of().parseHex("5e".repeat(32)));
-        String hex = new String(key.secretHex(), StandardCharsets.US_ASCII);
+        String hex = text(key.secretHex());
         PeerConfig peer = new PeerConfig(PEER, Set.of(V4), null, 0, key);
         assertEquals(
                 "set=1\npublic_key=" + PEER_HEX + "\npreshared_key=" + hex + "\nallowed_ip=100.64.0.2/32\npublic_key="
                         + PEER_HEX + "\nupdate_only=true\npreshared_key=" + "0".repeat(64) + "\n\n",
-                new String(
-                        UapiCodec.encodePeerChanges(List.of(
-                                new NetworkChange.AddPeer(0, peer),
-                                new NetworkChange.SetPresharedKey(0, PEER, PresharedKey.NONE))),
-                        StandardCharsets.US_ASCII));
+                text(UapiCodec.encodePeerChanges(List.of(
+                        new NetworkChange.AddPeer(0, peer),
+                        new NetworkChange.SetPresharedKey(0, PEER, PresharedKey.NONE)))));
         assertEquals(
                 "[Interface]\nPrivateKey = " + PRIVATE + "\nListenPort = 51820\n[Peer]\nPublicKey = " + PEER
-                        + "\nPresharedKey = " + new String(key.secretBase64(), StandardCharsets.US_ASCII)
-                        + "\nAllowedIPs = 100.64.0.2/32\n",
-                new String(
-                        WgToolCodec.encodeReset(new NetworkChange.SetPrivateKey(0, key(), 51820, List.of(peer))),
-                        StandardCharsets.US_ASCII));
+                        + "\nPresharedKey = " + text(key.secretBase64()) + "\nAllowedIPs = 100.64.0.2/32\n",
+                text(WgToolCodec.encodeReset(new NetworkChange.SetPrivateKey(0, key(), 51820, List.of(peer)))));
         assertFalse(peer.toString().contains(hex), peer.toString());
     }
 
@@ -143,7 +144,7 @@ class WireGuardCodecsTest {
                 + "\nendpoint=192.0.2.1:1\npersistent_keepalive_interval=25\nallowed_ip=100.64.0.2/32\npublic_key="
                 + PEER_HEX + "\nupdate_only=true\npersistent_keepalive_interval=0\npublic_key="
                 + HexFormat.of().formatHex(PUBLIC.bytes()) + "\nupdate_only=true\nremove=true\n\n";
-        assertEquals(expected, new String(UapiCodec.encodePeerChanges(changes), StandardCharsets.US_ASCII));
+        assertEquals(expected, text(UapiCodec.encodePeerChanges(changes)));
     }
 
     @Test
@@ -158,7 +159,7 @@ class WireGuardCodecsTest {
                 state.peers().get(PEER));
         assertEquals(
                 new ActualPeer(Set.of(), null, 0, null, 0, 0), state.peers().get(PUBLIC));
-        assertFalse(new String(dump, StandardCharsets.US_ASCII).contains(PRIVATE));
+        assertFalse(text(dump).contains(PRIVATE));
     }
 
     @Test
@@ -168,7 +169,7 @@ class WireGuardCodecsTest {
         assertEquals(
                 "[Interface]\nPrivateKey = " + PRIVATE + "\nListenPort = 51820\n[Peer]\nPublicKey = " + PEER
                         + "\nAllowedIPs = 100.64.0.2/32,fd77::2/128\n",
-                new String(WgToolCodec.encodeReset(change), StandardCharsets.US_ASCII));
+                text(WgToolCodec.encodeReset(change)));
     }
 
     @Test
@@ -190,17 +191,14 @@ class WireGuardCodecsTest {
         try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             server.bind(UnixDomainSocketAddress.of(path));
             UapiSocket socket = new UapiSocket(path, Duration.ofMillis(100));
-            NetworkConfigException e = assertThrows(NetworkConfigException.class, socket::get);
-            assertTrue(String.valueOf(e.getMessage()).contains("in 100 ms"), e.getMessage());
+            assertFailsWith(NetworkConfigException.class, "in 100 ms", socket::get);
         }
         assertFalse(new UapiSocket(path, Duration.ofMillis(100)).isListening());
     }
 
     @Test
     void rejectsOversizedSubprocessOutput() {
-        NetworkConfigException e = assertThrows(
-                NetworkConfigException.class,
-                () -> new ProcessRunner(List.of()).run("sh", "-c", "head -c 20000000 /dev/zero"));
-        assertTrue(String.valueOf(e.getMessage()).contains("exceeds the size limit"), e.getMessage());
+        Executable flood = () -> new ProcessRunner(List.of()).run("sh", "-c", "head -c 20000000 /dev/zero");
+        assertFailsWith(NetworkConfigException.class, "exceeds the size limit", flood);
     }
 }

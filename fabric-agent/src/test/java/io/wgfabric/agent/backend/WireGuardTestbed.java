@@ -51,10 +51,7 @@ public final class WireGuardTestbed implements AutoCloseable {
 
     private static final int BRIDGE_HOST_NUMBER = 254;
 
-    /**
-     * The maximum time that a test waits for nodes to reach an expected state. It covers the 15 s after which WireGuard
-     * renegotiates an unresponsive session, plus the first retry.
-     */
+    /** Long enough for WireGuard to renegotiate an unresponsive session (15 s) and to retry once. */
     private static final Duration TIMEOUT = Duration.ofSeconds(45);
 
     private final ProcessRunner host = new ProcessRunner(List.of());
@@ -75,7 +72,6 @@ public final class WireGuardTestbed implements AutoCloseable {
         return open(false);
     }
 
-    /** Creates a testbed with an IPv6-only underlay. */
     static WireGuardTestbed openIpv6() {
         return open(true);
     }
@@ -148,7 +144,7 @@ public final class WireGuardTestbed implements AutoCloseable {
         return result;
     }
 
-    /** Returns the route configuration of a host that has only overlay routes. */
+    /** Returns the policy routing configuration of a node that routes only the cluster's address pools. */
     static RouteConfig routeConfig(DesiredNetwork desired) {
         InterfaceKey spare = desired.spare();
         int main = desired.main().listenPort();
@@ -157,10 +153,7 @@ public final class WireGuardTestbed implements AutoCloseable {
                 desired.addresses(), desired.pools(), List.of(), Set.of(), ports, Set.of(), Set.of(), false);
     }
 
-    /**
-     * Sets the WireGuard interface (main or spare) that two nodes use for the tunnel between them. The default is the
-     * main slot.
-     */
+    /** Selects the WireGuard interface (main by default) that two nodes use for the tunnel between them. */
     void setPairSlot(Node first, Node second, int slot) {
         pairSlots.put(pairKey(first, second), slot);
     }
@@ -237,7 +230,7 @@ public final class WireGuardTestbed implements AutoCloseable {
 
         @Nullable InterfaceKey spare;
 
-        /** The PSK for all of this node's peers; null if the node does not know it. */
+        /** The PSK that this node uses with all of its peers, or null to simulate a PSK that it has not received. */
         @Nullable PresharedKey psk = PresharedKey.NONE;
 
         /** The subnets that this node advertises to all other nodes. */
@@ -378,7 +371,12 @@ public final class WireGuardTestbed implements AutoCloseable {
         public PingStream startPing(Address target) {
             try {
                 Path log = Files.createTempFile(namespace, ".ping");
-                Process process = start(List.of("-i", "0.01"), target, log);
+                List<String> command = new ArrayList<>(prefix());
+                command.addAll(List.of("ping", "-n", "-i", "0.01", target.toString()));
+                Process process = new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .redirectOutput(log.toFile())
+                        .start();
                 return new PingStream(process, log);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
@@ -387,46 +385,20 @@ public final class WireGuardTestbed implements AutoCloseable {
 
         /** Sends {@code count} pings at 100 per second and returns how many get no reply within a second. */
         public int countLostPings(int count, Address target) {
-            ProcessRunner.Result result = host.run(
-                    "ip",
-                    "netns",
-                    "exec",
-                    namespace,
-                    "ping",
-                    "-n",
-                    "-q",
-                    "-i",
-                    "0.01",
-                    "-W",
-                    "1",
-                    "-c",
-                    Integer.toString(count),
-                    target.toString());
-            return count - PingStream.parseCount(PingStream.RECEIVED, result.text());
-        }
-
-        private Process start(List<String> options, Address target, Path log) throws IOException {
             List<String> command = new ArrayList<>(prefix());
-            command.addAll(List.of("ping", "-n"));
-            command.addAll(options);
-            command.add(target.toString());
-            return new ProcessBuilder(command)
-                    .redirectErrorStream(true)
-                    .redirectOutput(log.toFile())
-                    .start();
+            command.addAll(List.of(
+                    "ping", "-n", "-q", "-i", "0.01", "-W", "1", "-c", Integer.toString(count), target.toString()));
+            String output = host.run(command.toArray(String[]::new)).text();
+            return count - PingStream.parseCount(PingStream.RECEIVED, output);
         }
     }
 
-    /** A ping process that runs in the background. */
     public record PingStream(Process process, Path log) {
         private static final Pattern SEQUENCE = Pattern.compile("bytes from .* icmp_seq=(\\d+)");
         private static final Pattern SENT = Pattern.compile("(\\d+) packets transmitted");
         private static final Pattern RECEIVED = Pattern.compile("(\\d+) received");
 
-        /**
-         * Stops the ping process and returns its statistics. The last request may be in flight and does not count as
-         * lost.
-         */
+        /** Stops pinging and returns the statistics. The last request may be in flight and does not count as lost. */
         public PingStats stop() {
             try {
                 new ProcessBuilder("sh", "-c", "kill -INT " + process.pid())
@@ -455,6 +427,5 @@ public final class WireGuardTestbed implements AutoCloseable {
         }
     }
 
-    /** The number of pings sent and lost. */
     public record PingStats(int sent, int lost) {}
 }

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.dns;
 
+import static io.wgfabric.agent.TestFixtures.prefixes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -87,18 +88,20 @@ final class DnsServerTest {
                 .toList();
         AccessRule rule = new AccessRule(List.of(Selector.parse("node:n2")), List.of(Selector.parse("node:n3")), null);
 
+        List<Prefix> pools = prefixes(net + "0/24");
+        List<AccessRule> rules = List.of(rule);
         Netmap netmap = new Netmap(
                 ClusterId.of(1),
                 1,
                 Revision.ZERO,
                 1_420,
-                List.of(Prefix.parse(net + "0/24")),
+                pools,
                 members,
                 null,
                 null,
                 Topology.HUB,
                 null,
-                List.of(rule),
+                rules,
                 dns,
                 null);
         servers.add(new DnsServer(endpoint(1), () -> new DnsServer.DnsConfig(netmap, List.of())));
@@ -119,9 +122,7 @@ final class DnsServerTest {
         return new InetSocketAddress(endpoint(node).address().toInetAddress(), port);
     }
 
-    /**
-     * Returns the response code and record data for a query. The client retries over TCP if the response is truncated.
-     */
+    /** Returns the response code and record data for a DNS query, retrying over TCP if the response is truncated. */
     private String resolve(int from, String question) throws IOException {
         SimpleResolver client = new SimpleResolver(socket(1, DnsServer.PORT));
         client.setLocalAddress(socket(from, 0));
@@ -168,13 +169,10 @@ final class DnsServerTest {
 
     @Test
     void largeResponseFallsBackToTcp() throws IOException {
-        start(
-                new DnsSettings(
-                        "fabric.internal",
-                        IntStream.range(0, 200)
-                                .mapToObj(n -> record("many", "192.0.2." + n))
-                                .toList()),
-                1);
+        List<DnsRecord> records = IntStream.range(0, 200)
+                .mapToObj(n -> record("many", "192.0.2." + n))
+                .toList();
+        start(new DnsSettings("fabric.internal", records), 1);
         assertEquals(201, resolve(1, "many.fabric.internal A").split(" ", -1).length);
     }
 

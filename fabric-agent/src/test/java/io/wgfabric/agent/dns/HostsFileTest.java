@@ -1,9 +1,11 @@
 package io.wgfabric.agent.dns;
 
+import static io.wgfabric.agent.TestFixtures.addresses;
+import static io.wgfabric.agent.TestFixtures.prefixes;
+import static io.wgfabric.agent.TestFixtures.testKey;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -13,10 +15,10 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,37 +47,27 @@ class HostsFileTest {
     }
 
     private static Netmap netmap(@Nullable DnsSettings dns, long... nodes) {
+        List<Member> members =
+                LongStream.of(nodes).mapToObj(HostsFileTest::member).toList();
+        List<Prefix> pools = prefixes("10.9.0.0/16");
         return new Netmap(
-                ClusterId.of(1),
-                1,
-                new Revision(1),
-                1420,
-                List.of(Prefix.parse("10.9.0.0/16")),
-                LongStream.of(nodes)
-                        .mapToObj(number -> new Netmap.Member(
-                                NodeId.of(number),
-                                new NodeName("web-" + number),
-                                Role.PEER,
-                                List.of(Address.parse("10.9.0." + number), Address.parse("fd09::" + number)),
-                                new NodeKeys(key(2 * number), key(2 * number + 1)),
-                                new NodeEndpoints(List.of(), 51820, 51821),
-                                Instant.EPOCH,
-                                null,
-                                null))
-                        .toList(),
-                null,
-                null,
-                null,
-                null,
-                null,
-                dns,
-                null);
+                ClusterId.of(1), 1, new Revision(1), 1420, pools, members, null, null, null, null, null, dns, null);
     }
 
-    private static PublicKey key(long seed) {
-        byte[] bytes = new byte[PublicKey.BYTES];
-        bytes[0] = (byte) seed;
-        return PublicKey.of(Bytes.of(bytes).toArray());
+    private static Member member(long id) {
+        List<Address> overlay = addresses("10.9.0." + id, "fd09::" + id);
+        NodeKeys keys = new NodeKeys(testKey(2 * id), testKey(2 * id + 1));
+        NodeEndpoints endpoints = new NodeEndpoints(List.of(), 51820, 51821);
+        return new Member(
+                NodeId.of(id),
+                new NodeName("web-" + id),
+                Role.PEER,
+                overlay,
+                keys,
+                endpoints,
+                Instant.EPOCH,
+                null,
+                null);
     }
 
     @Test

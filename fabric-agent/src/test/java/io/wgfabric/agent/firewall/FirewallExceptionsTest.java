@@ -31,9 +31,7 @@ class FirewallExceptionsTest {
         assertEquals(List.of(), FirewallExceptions.diff(acceptAll, OVERLAY_INTERFACES, true, CGNAT_POOLS));
     }
 
-    /**
-     * Uses real iptables to check that exceptions are added, stable, restored after a chain is rewritten, and removed.
-     */
+    /** Checks with real iptables that the exceptions are added, restored after a chain is rewritten, and removed. */
     @Test
     @Tag("host")
     void addsOverlayExceptionsToDockerAndTailscaleChains() {
@@ -45,10 +43,8 @@ class FirewallExceptionsTest {
             ProcessRunner runner = new ProcessRunner(node.prefix());
             new FirewallExceptions(OVERLAY_INTERFACES, runner).apply(CGNAT_POOLS, true);
             String withExceptions = node.run("iptables", "-S");
-            assertEquals(
-                    List.of(),
-                    FirewallExceptions.diff(withExceptions, OVERLAY_INTERFACES, true, CGNAT_POOLS),
-                    withExceptions);
+            var missing = FirewallExceptions.diff(withExceptions, OVERLAY_INTERFACES, true, CGNAT_POOLS);
+            assertEquals(List.of(), missing, withExceptions);
             assertTrue(withExceptions.contains("-A ts-input -s 100.64.0.0/16 -i wgf0 "), withExceptions);
             assertTrue(withExceptions.indexOf("-i wgf0") < withExceptions.indexOf("! -i tailscale0"), withExceptions);
             assertEquals(List.of(), FirewallConflicts.findInIptables("iptables", withExceptions, OVERLAY_INTERFACES));

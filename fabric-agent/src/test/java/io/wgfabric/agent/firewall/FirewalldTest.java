@@ -78,11 +78,8 @@ class FirewalldTest {
                 assertTrue(PacketFilterTest.canReach(client, server.v4, 5432));
 
                 exceptions.apply(List.of(), false);
-                assertEquals(
-                        "eth0",
-                        runner.run("firewall-cmd", "--zone=trusted", "--list-interfaces")
-                                .text()
-                                .strip());
+                var trusted = runner.run("firewall-cmd", "--zone=trusted", "--list-interfaces");
+                assertEquals("eth0", trusted.text().strip());
             } finally {
                 firewalld.destroy();
                 daemon.destroy();

@@ -1,11 +1,13 @@
 package io.wgfabric.agent.firewall;
 
+import static io.wgfabric.agent.TestFixtures.prefixes;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.backend.WireGuardTestbed;
+import io.wgfabric.agent.firewall.ForwardingConfigurator.Config;
 import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.api.net.Prefix;
 import java.io.IOException;
@@ -14,13 +16,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ForwardingConfiguratorTest {
-    private static final String OVERLAY_INTERFACES = "{ \"wgf0\", \"wgf1\" }";
+    private static final String OVERLAY = "{ \"wgf0\", \"wgf1\" }";
 
     @TempDir
     Path tempDir;
@@ -43,48 +44,37 @@ class ForwardingConfiguratorTest {
     private final ForwardingConfigurator forwarding =
             new ForwardingConfigurator(Set.of("wgf0", "wgf1"), store, new NftablesFirewall());
 
-    private static List<Prefix> prefixes(String... texts) {
-        return Stream.of(texts).map(Prefix::parse).toList();
-    }
-
-    /** Returns the drop rules for one address family, without their common prefix. */
-    private List<String> dropRules(ForwardingConfigurator.Config config, String family) {
+    /** Returns the nftables drop rules for one address family, without their common prefix. */
+    private List<String> dropRules(Config config, String family) {
         return forwarding
                 .renderRules(config, Set.of())
                 .lines()
                 .map(String::strip)
                 .filter(line -> line.endsWith("drop") && line.contains("nfproto " + family))
-                .map(line -> line.replace("iifname " + OVERLAY_INTERFACES + " meta nfproto " + family + " ", ""))
+                .map(line -> line.replace("iifname " + OVERLAY + " meta nfproto " + family + " ", ""))
                 .toList();
     }
 
     @Test
     void restrictsForwardingToAdvertisedRoutes() {
         List<Prefix> pools = prefixes("10.9.0.0/24");
-        ForwardingConfigurator.Config requested = new ForwardingConfigurator.Config(
-                true, pools, prefixes("192.168.7.0/24", "10.0.0.0/8"), prefixes("192.168.8.0/24"));
+        Config requested =
+                new Config(true, pools, prefixes("192.168.7.0/24", "10.0.0.0/8"), prefixes("192.168.8.0/24"));
 
         assertEquals(
-                new ForwardingConfigurator.Config(true, pools, prefixes("192.168.7.0/24"), prefixes("192.168.8.0/24")),
+                new Config(true, pools, prefixes("192.168.7.0/24"), prefixes("192.168.8.0/24")),
                 requested.restrictTo(prefixes("192.168.7.0/24", "172.16.0.0/12", "10.9.0.0/24")));
-        assertEquals(
-                new ForwardingConfigurator.Config(false, pools, List.of(), prefixes("192.168.8.0/24")),
-                requested.restrictTo(List.of()));
+        assertEquals(new Config(false, pools, List.of(), prefixes("192.168.8.0/24")), requested.restrictTo(List.of()));
     }
 
     @Test
     void relaysOnlyToPools() {
-        ForwardingConfigurator.Config hub =
-                new ForwardingConfigurator.Config(true, prefixes("10.9.0.0/24", "fd00::/64"), List.of(), List.of());
+        Config hub = new Config(true, prefixes("10.9.0.0/24", "fd00::/64"), List.of(), List.of());
         assertEquals(
-                List.of(
-                        "oifname " + OVERLAY_INTERFACES + " ip daddr != { 10.9.0.0/24 } drop",
-                        "oifname != " + OVERLAY_INTERFACES + " drop"),
+                List.of("oifname " + OVERLAY + " ip daddr != { 10.9.0.0/24 } drop", "oifname != " + OVERLAY + " drop"),
                 dropRules(hub, "ipv4"));
         assertEquals(
-                List.of(
-                        "oifname " + OVERLAY_INTERFACES + " ip6 daddr != { fd00::/64 } drop",
-                        "oifname != " + OVERLAY_INTERFACES + " drop"),
+                List.of("oifname " + OVERLAY + " ip6 daddr != { fd00::/64 } drop", "oifname != " + OVERLAY + " drop"),
                 dropRules(hub, "ipv6"));
         assertFalse(forwarding.renderRules(hub, Set.of()).contains("masquerade"));
     }
@@ -92,52 +82,45 @@ class ForwardingConfiguratorTest {
     @Test
     void doesNotForwardFamilyWithoutPool() {
         assertEquals(
-                List.of("oifname " + OVERLAY_INTERFACES + " drop", "oifname != " + OVERLAY_INTERFACES + " drop"),
-                dropRules(
-                        new ForwardingConfigurator.Config(true, prefixes("10.9.0.0/24"), List.of(), List.of()),
-                        "ipv6"));
+                List.of("oifname " + OVERLAY + " drop", "oifname != " + OVERLAY + " drop"),
+                dropRules(new Config(true, prefixes("10.9.0.0/24"), List.of(), List.of()), "ipv6"));
     }
 
     @Test
     void hostWideForwardingDropsUnrelatedTraffic() {
-        String rules = forwarding.renderRules(
-                new ForwardingConfigurator.Config(true, prefixes("fd00::/64"), List.of(), List.of()), Set.of("ipv6"));
+        String rules =
+                forwarding.renderRules(new Config(true, prefixes("fd00::/64"), List.of(), List.of()), Set.of("ipv6"));
         assertTrue(
-                rules.contains("iifname != " + OVERLAY_INTERFACES
-                        + " meta nfproto ipv6 ct state != { established, related } drop"
+                rules.contains("iifname != " + OVERLAY + " meta nfproto ipv6 ct state != { established, related } drop"
                         + " comment \"for the fabric alone: ipv6\"\n"),
                 rules);
     }
 
     @Test
     void subnetRouterMasqueradesAndDoesNotRelay() {
-        ForwardingConfigurator.Config router = new ForwardingConfigurator.Config(
-                false, prefixes("10.9.0.0/24"), prefixes("192.168.7.0/24", "192.168.7.128/25"), List.of());
+        Config router =
+                new Config(false, prefixes("10.9.0.0/24"), prefixes("192.168.7.0/24", "192.168.7.128/25"), List.of());
         assertEquals(
                 List.of(
-                        "oifname " + OVERLAY_INTERFACES + " drop",
-                        "oifname != " + OVERLAY_INTERFACES + " ip daddr != { 192.168.7.0/24 } drop"),
+                        "oifname " + OVERLAY + " drop",
+                        "oifname != " + OVERLAY + " ip daddr != { 192.168.7.0/24 } drop"),
                 dropRules(router, "ipv4"));
         String rules = forwarding.renderRules(router, Set.of("ipv4"));
         assertTrue(
-                rules.contains("oifname != " + OVERLAY_INTERFACES
-                        + " ip saddr { 10.9.0.0/24 } ip daddr { 192.168.7.0/24 } masquerade\n"),
+                rules.contains(
+                        "oifname != " + OVERLAY + " ip saddr { 10.9.0.0/24 } ip daddr { 192.168.7.0/24 } masquerade\n"),
                 rules);
         assertFalse(rules.contains("ip6 saddr"), rules);
     }
 
-    /**
-     * Verifies that a hub forwards traffic for other nodes' subnets only through the overlay. The hub is attached to
-     * 192.168.7.0/24, but another node advertises it, so the hub must not forward to it directly.
-     */
+    /** The hub is attached to 192.168.7.0/24, but must not forward to it directly: another node advertises it. */
     @Test
     void hubForwardsToRemoteSubnetsOnlyThroughOverlay() {
-        ForwardingConfigurator.Config hub = new ForwardingConfigurator.Config(
-                true, prefixes("10.9.0.0/24"), prefixes("172.20.0.0/16"), prefixes("192.168.7.0/24"));
+        Config hub = new Config(true, prefixes("10.9.0.0/24"), prefixes("172.20.0.0/16"), prefixes("192.168.7.0/24"));
         assertEquals(
                 List.of(
-                        "oifname " + OVERLAY_INTERFACES + " ip daddr != { 10.9.0.0/24, 192.168.7.0/24 } drop",
-                        "oifname != " + OVERLAY_INTERFACES + " ip daddr != { 172.20.0.0/16 } drop"),
+                        "oifname " + OVERLAY + " ip daddr != { 10.9.0.0/24, 192.168.7.0/24 } drop",
+                        "oifname != " + OVERLAY + " ip daddr != { 172.20.0.0/16 } drop"),
                 dropRules(hub, "ipv4"));
         String rules = forwarding.renderRules(hub, Set.of());
         assertTrue(rules.contains("ip daddr { 172.20.0.0/16 } masquerade"), rules);
@@ -164,15 +147,12 @@ class ForwardingConfiguratorTest {
         assertEquals("1", Files.readString(v6));
     }
 
-    /**
-     * Verifies that {@code nft} accepts the generated forwarding rules. The configuration exercises every kind of
-     * forwarding rule.
-     */
+    /** The configuration exercises every kind of forwarding rule. */
     @Test
     @Tag("host")
     void nftAcceptsGeneratedRules() throws IOException {
         assertTrue(ProcessRunner.locate("nft") != null, "'nft' is not installed");
-        ForwardingConfigurator.Config config = new ForwardingConfigurator.Config(
+        Config config = new Config(
                 true,
                 prefixes("10.9.0.0/24", "fd00::/64"),
                 prefixes("0.0.0.0/0", "::/0", "192.168.7.0/24", "192.168.7.128/25", "fd07::/48"),
@@ -192,10 +172,7 @@ class ForwardingConfiguratorTest {
         }
     }
 
-    /**
-     * Verifies that flushed nftables forwarding rules are restored, even after an agent restart. The ruleset is flushed
-     * while the forwarding sysctl stays on, as with {@code systemctl reload nftables}.
-     */
+    /** Simulates {@code systemctl reload nftables}, which flushes the rules while forwarding stays enabled. */
     @Test
     @Tag("host")
     void restoresFlushedRulesAcrossAgentRestarts() throws IOException {
@@ -203,8 +180,7 @@ class ForwardingConfiguratorTest {
         writeSysctl("ipv4/conf/all/forwarding", "0\n");
         writeSysctl("ipv4/conf/wgf0/forwarding", "0\n");
         writeSysctl("ipv6/conf/all/forwarding", "1\n");
-        ForwardingConfigurator.Config gateway = new ForwardingConfigurator.Config(
-                false, prefixes("10.9.0.0/24"), prefixes("192.168.7.0/24"), List.of());
+        Config gateway = new Config(false, prefixes("10.9.0.0/24"), prefixes("192.168.7.0/24"), List.of());
         try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
             WireGuardTestbed.Node node = testbed.add("f");
             ProcessRunner runner = new ProcessRunner(node.prefix());
@@ -235,7 +211,7 @@ class ForwardingConfiguratorTest {
                     new ForwardingConfigurator(Set.of("wgf0", "wgf1"), store, tempDir, new NftablesFirewall(runner));
             second.set(gateway);
             assertEquals(expected, node.run("nft", "list", "table", "inet", "wgfabric"));
-            second.set(ForwardingConfigurator.Config.NONE);
+            second.set(Config.NONE);
             await().until(() -> node.run("nft", "list", "ruleset").isEmpty());
             assertEquals("0", Files.readString(tempDir.resolve("ipv4/conf/all/forwarding")));
             assertEquals("1\n", Files.readString(tempDir.resolve("ipv6/conf/all/forwarding")));
@@ -244,26 +220,19 @@ class ForwardingConfiguratorTest {
 
     @Test
     void exitNodeBlocksUnadvertisedPrivateNetworks() {
-        ForwardingConfigurator.Config exit = new ForwardingConfigurator.Config(
-                false, prefixes("10.9.0.0/24"), prefixes("0.0.0.0/0", "192.168.7.0/24", "::/0"), List.of());
+        Config exit =
+                new Config(false, prefixes("10.9.0.0/24"), prefixes("0.0.0.0/0", "192.168.7.0/24", "::/0"), List.of());
         List<String> v4 = dropRules(exit, "ipv4");
-        assertTrue(
-                v4.get(1)
-                        .startsWith(
-                                "oifname != " + OVERLAY_INTERFACES + " ip daddr != { 192.168.7.0/24 } ip daddr { 0.0."),
-                v4.get(1));
+        String expectedStart = "oifname != " + OVERLAY + " ip daddr != { 192.168.7.0/24 } ip daddr { 0.0.";
+        assertTrue(v4.get(1).startsWith(expectedStart), v4.get(1));
         for (String blocked : List.of("10.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "192.168.0.0/16")) {
             assertTrue(v4.get(1).contains(blocked), blocked);
         }
+        assertEquals("oifname " + OVERLAY + " drop", v4.get(0), "packets should not be relayed back into the overlay");
         assertEquals(
-                "oifname " + OVERLAY_INTERFACES + " drop",
-                v4.get(0),
-                "packets should not be relayed back into the overlay");
-        assertEquals(
-                "oifname != " + OVERLAY_INTERFACES + " ip6 daddr { ::/3, 4000::/2, 8000::/1 } drop",
+                "oifname != " + OVERLAY + " ip6 daddr { ::/3, 4000::/2, 8000::/1 } drop",
                 dropRules(exit, "ipv6").get(1));
         String rules = forwarding.renderRules(exit, Set.of());
-        assertTrue(
-                rules.contains("oifname != " + OVERLAY_INTERFACES + " ip saddr { 10.9.0.0/24 } masquerade\n"), rules);
+        assertTrue(rules.contains("oifname != " + OVERLAY + " ip saddr { 10.9.0.0/24 } masquerade\n"), rules);
     }
 }

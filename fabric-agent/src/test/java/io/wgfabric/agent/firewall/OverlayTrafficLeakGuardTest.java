@@ -38,10 +38,7 @@ class OverlayTrafficLeakGuardTest {
                 .sum();
     }
 
-    /**
-     * Verifies that packets for overlay addresses are dropped instead of leaving through another interface. The host's
-     * default route bypasses the overlay, as it would with a full-tunnel VPN.
-     */
+    /** The host's default route bypasses the overlay, as it would with a full-tunnel VPN. */
     @Test
     void dropsOverlayPacketsOnOtherInterfaces() {
         assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");

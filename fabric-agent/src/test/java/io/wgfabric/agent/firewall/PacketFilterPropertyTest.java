@@ -1,5 +1,6 @@
 package io.wgfabric.agent.firewall;
 
+import static io.wgfabric.agent.TestFixtures.addresses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -45,11 +46,7 @@ class PacketFilterPropertyTest {
     private static final int SERVICE_PORT = 7443;
     private static final int ATTEMPTS = 20;
     private static final Prefix SUBNET = Prefix.parse("10.3.1.0/24");
-    private static final List<Address> SOURCES = List.of(
-            Address.parse("10.99.0.2"),
-            Address.parse("10.98.1.1"),
-            Address.parse("10.98.1.2"),
-            Address.parse("10.98.2.1"));
+    private static final List<Address> SOURCES = addresses("10.99.0.2", "10.98.1.1", "10.98.1.2", "10.98.2.1");
     private static final String[] RULE_SOURCES = {
         "10.99.0.2/32", "10.98.0.0/16", "10.98.1.0/24", "10.98.1.2/32", "10.98.2.0/30", "0.0.0.0/0"
     };
@@ -105,17 +102,17 @@ class PacketFilterPropertyTest {
                     for (int i = random.nextInt(6); i >= 0; i--) {
                         rules.add(randomRule(random));
                     }
-                    assertEquals(
-                            "",
-                            filter.apply(new PacketFilter.Config(
-                                    rules,
-                                    List.of(server.underlay),
-                                    List.of(SUBNET),
-                                    List.of(),
-                                    Set.of(SERVICE_PORT),
-                                    Set.of(51_819),
-                                    List.of(),
-                                    null)));
+                    List<Address> own = List.of(server.underlay);
+                    var config = new PacketFilter.Config(
+                            rules,
+                            own,
+                            List.of(SUBNET),
+                            List.of(),
+                            Set.of(SERVICE_PORT),
+                            Set.of(51_819),
+                            List.of(),
+                            null);
+                    assertEquals("", filter.apply(config));
                     StringBuilder request = new StringBuilder();
                     StringBuilder expected = new StringBuilder();
                     for (Address from : SOURCES) {
@@ -209,8 +206,7 @@ class PacketFilterPropertyTest {
         }
 
         /**
-         * Returns whether the connection passed the filter. Nothing listens, so an accepted attempt is refused and a
-         * dropped one gets no reply.
+         * Nothing listens, so a connection that passes the packet filter is refused and a dropped one gets no reply.
          */
         private static boolean isRefused(SocketChannel channel) throws IOException {
             try (channel) {

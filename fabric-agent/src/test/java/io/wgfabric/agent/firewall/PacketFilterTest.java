@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.backend.WireGuardBackendFactory;
 import io.wgfabric.agent.backend.WireGuardTestbed;
+import io.wgfabric.agent.backend.WireGuardTestbed.Node;
 import io.wgfabric.agent.system.ProcessRunner;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
@@ -18,6 +19,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -29,188 +32,162 @@ class PacketFilterTest {
     /** An address in a subnet behind one of the nodes. */
     private static final Address PRINTER = Address.parse("192.168.7.9");
 
-    private static PacketFilter.Config config(WireGuardTestbed.Node node, FilterRule... rules) {
-        return new PacketFilter.Config(
-                List.of(rules),
-                List.of(node.v4, node.v6),
-                node.subnets,
-                POOLS,
-                Set.of(7443),
-                Set.of(51_819),
-                List.of(),
-                null);
+    @AutoClose
+    private final WireGuardTestbed testbed = WireGuardTestbed.open();
+
+    @BeforeEach
+    void requireNft() {
+        assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");
     }
 
-    private static FilterRule allowFrom(WireGuardTestbed.Node node, String... ports) {
-        return new FilterRule(
-                List.of(node.v4.toPrefix(), node.v6.toPrefix()),
-                null,
-                ports.length == 0
-                        ? null
-                        : Arrays.stream(ports).map(PortRange::parse).toList());
+    private static PacketFilter.Config config(Node node, FilterRule... rules) {
+        List<Address> own = List.of(node.v4, node.v6);
+        return new PacketFilter.Config(
+                List.of(rules), own, node.subnets, POOLS, Set.of(7443), Set.of(51_819), List.of(), null);
+    }
+
+    private static FilterRule allowFrom(Node node, String... ports) {
+        List<PortRange> ranges = Arrays.stream(ports).map(PortRange::parse).toList();
+        return new FilterRule(List.of(node.v4.toPrefix(), node.v6.toPrefix()), null, ranges.isEmpty() ? null : ranges);
     }
 
     /**
      * Returns whether a TCP connection attempt passes the filter. Nothing listens on the port, so an accepted attempt
      * is refused and a dropped one times out.
      */
-    static boolean canReach(WireGuardTestbed.Node from, Address to, int port) {
+    static boolean canReach(Node from, Address to, int port) {
         ProcessRunner runner = new ProcessRunner(from.prefix());
         ProcessRunner.Result result = runner.run("timeout", "1", "bash", "-c", "</dev/tcp/" + to + "/" + port);
         assertFalse(result.isSuccess(), "no process should be listening on the port");
         return result.stderr().contains("refused");
     }
 
-    private static NftablesFirewall firewall(WireGuardTestbed.Node node) {
+    private static NftablesFirewall firewall(Node node) {
         return new NftablesFirewall(new ProcessRunner(node.prefix()));
     }
 
-    private static PacketFilter filter(WireGuardTestbed.Node node, NftablesFirewall firewall) {
+    private static PacketFilter filter(Node node, NftablesFirewall firewall) {
         return new PacketFilter(
                 firewall, node.interfaceName, WireGuardBackendFactory.interfaceNames(node.interfaceName));
     }
 
     @Test
     void acceptsOnlyTrafficAllowedByRules() throws IOException {
-        assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");
-        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
-            WireGuardTestbed.Node web = testbed.add("a");
-            WireGuardTestbed.Node laptop = testbed.add("b");
-            WireGuardTestbed.Node db = testbed.add("c");
-            db.subnets = List.of(PRINTER.toPrefix());
-            db.run("ip", "addr", "add", PRINTER.toString(), "dev", "lo");
-            testbed.converge();
-            NftablesFirewall firewall = firewall(db);
-            PacketFilter filter = filter(db, firewall);
-            assertEquals("", filter.apply(config(db, allowFrom(web, "tcp/5432", "tcp/8000-8010", "tcp/8005-8020"))));
+        Node web = testbed.add("a");
+        Node laptop = testbed.add("b");
+        Node db = testbed.add("c");
+        db.subnets = List.of(PRINTER.toPrefix());
+        db.run("ip", "addr", "add", PRINTER.toString(), "dev", "lo");
+        testbed.converge();
+        NftablesFirewall firewall = firewall(db);
+        PacketFilter filter = filter(db, firewall);
+        assertEquals("", filter.apply(config(db, allowFrom(web, "tcp/5432", "tcp/8000-8010", "tcp/8005-8020"))));
 
-            for (Address address : List.of(db.v4, db.v6)) {
-                assertTrue(canReach(web, address, 5432), "an allowed port should be reachable");
-                assertTrue(canReach(web, address, 8020), "the last port of a range should be reachable");
-                assertFalse(canReach(web, address, 22), "a port without a rule should be blocked");
-                assertFalse(canReach(laptop, address, 5432), "a source without a rule should be blocked");
-                assertTrue(canReach(laptop, address, 7443), "the cluster service port should always be reachable");
-                assertEquals(0, laptop.countLostPings(1, address), "path probes should always be allowed");
-            }
-            for (Address address : List.of(laptop.v4, laptop.v6)) {
-                assertTrue(canReach(db, address, 22), "replies to outbound connections should be allowed");
-                assertEquals(0, db.countLostPings(1, address));
-            }
-
-            FilterRule printer =
-                    new FilterRule(List.of(web.v4.toPrefix()), db.subnets, List.of(PortRange.parse("icmp")));
-            PacketFilter.Config config = config(db, allowFrom(web, "tcp/5432"), printer);
-            filter.apply(config);
-            assertEquals(1, laptop.countLostPings(1, PRINTER));
-            WireGuardTestbed.PingStream blockedPing = laptop.startPing(PRINTER);
-            for (int i = 0; i < 20; i++) {
-                db.run("nft", "flush", "ruleset");
-                assertFalse(
-                        db.run("nft", "list", "tables").isEmpty(),
-                        "the process-owned table should survive a ruleset flush");
-                filter.apply(config);
-            }
-            WireGuardTestbed.PingStats blockedStats = blockedPing.stop();
-            assertTrue(
-                    blockedStats.sent() > 20 && blockedStats.lost() >= blockedStats.sent() - 1, blockedStats::toString);
-            assertFalse(canReach(laptop, db.v4, 22));
-            WireGuardTestbed.PingStream flow = web.startPing(PRINTER);
-            await().until(() -> Files.size(flow.log()) > 500);
-            filter.apply(config(db, allowFrom(web, "tcp/5432")));
-            long logSize = Files.size(flow.log());
-            assertEquals(1, laptop.countLostPings(1, PRINTER), "the ping should time out, which takes one second");
-            assertTrue(Files.size(flow.log()) < logSize + 500, "removing a rule should cut its established flows");
-            flow.stop();
-
-            // Publish a port with DNAT, as a container engine does.
-            db.run(
-                    "nft",
-                    "add table ip nat; add chain ip nat pre { type nat hook prerouting priority dstnat; };"
-                            + " add rule ip nat pre tcp dport 8080 redirect to 5432");
-            assertFalse(canReach(web, db.v4, 8080), "the filter should match the port before DNAT");
-            assertTrue(canReach(web, db.v4, 5432));
-
-            filter.apply(new PacketFilter.Config(
-                    List.of(), List.of(db.v4), List.of(), db.subnets, Set.of(), Set.of(51_819), List.of(), null));
-            assertFalse(canReach(laptop, PRINTER, 22), "a relay's own address in a relayed subnet should be blocked");
-
-            filter.apply(new PacketFilter.Config(
-                    List.of(),
-                    List.of(db.v4, db.v6),
-                    List.of(),
-                    List.of(),
-                    Set.of(),
-                    Set.of(51_819),
-                    List.of(),
-                    List.of(web.v4.toPrefix(), web.v6.toPrefix())));
-            for (Address address : List.of(db.v4, db.v6)) {
-                assertEquals(0, web.countLostPings(1, address), "path probes from the hub should be allowed");
-                assertEquals(1, laptop.countLostPings(1, address), "pings from another tenant should be blocked");
-            }
-
-            filter.apply(null);
-            assertTrue(canReach(laptop, db.v4, 22), "all traffic should be allowed without a policy");
-            firewall.release();
+        for (Address address : List.of(db.v4, db.v6)) {
+            assertTrue(canReach(web, address, 5432), "an allowed port should be reachable");
+            assertTrue(canReach(web, address, 8020), "the last port of a range should be reachable");
+            assertFalse(canReach(web, address, 22), "a port without a rule should be blocked");
+            assertFalse(canReach(laptop, address, 5432), "a source without a rule should be blocked");
+            assertTrue(canReach(laptop, address, 7443), "the cluster service port should always be reachable");
+            assertEquals(0, laptop.countLostPings(1, address), "path probes should always be allowed");
         }
+        for (Address address : List.of(laptop.v4, laptop.v6)) {
+            assertTrue(canReach(db, address, 22), "replies to outbound connections should be allowed");
+            assertEquals(0, db.countLostPings(1, address));
+        }
+
+        FilterRule printer = new FilterRule(List.of(web.v4.toPrefix()), db.subnets, List.of(PortRange.parse("icmp")));
+        PacketFilter.Config config = config(db, allowFrom(web, "tcp/5432"), printer);
+        filter.apply(config);
+        assertEquals(1, laptop.countLostPings(1, PRINTER));
+        WireGuardTestbed.PingStream blockedPing = laptop.startPing(PRINTER);
+        for (int i = 0; i < 20; i++) {
+            db.run("nft", "flush", "ruleset");
+            assertFalse(
+                    db.run("nft", "list", "tables").isEmpty(),
+                    "the process-owned table should survive a ruleset flush");
+            filter.apply(config);
+        }
+        WireGuardTestbed.PingStats blockedStats = blockedPing.stop();
+        assertTrue(blockedStats.sent() > 20 && blockedStats.lost() >= blockedStats.sent() - 1, blockedStats::toString);
+        assertFalse(canReach(laptop, db.v4, 22));
+        WireGuardTestbed.PingStream flow = web.startPing(PRINTER);
+        await().until(() -> Files.size(flow.log()) > 500);
+        filter.apply(config(db, allowFrom(web, "tcp/5432")));
+        long logSize = Files.size(flow.log());
+        assertEquals(1, laptop.countLostPings(1, PRINTER), "the ping should time out, which takes one second");
+        assertTrue(Files.size(flow.log()) < logSize + 500, "removing a rule should cut its established flows");
+        flow.stop();
+
+        // Publish a port with DNAT, as a container engine does.
+        db.run(
+                "nft",
+                "add table ip nat; add chain ip nat pre { type nat hook prerouting priority dstnat; };"
+                        + " add rule ip nat pre tcp dport 8080 redirect to 5432");
+        assertFalse(canReach(web, db.v4, 8080), "the filter should match the port before DNAT");
+        assertTrue(canReach(web, db.v4, 5432));
+
+        filter.apply(new PacketFilter.Config(
+                List.of(), List.of(db.v4), List.of(), db.subnets, Set.of(), Set.of(51_819), List.of(), null));
+        assertFalse(canReach(laptop, PRINTER, 22), "a relay's own address in a relayed subnet should be blocked");
+
+        List<Prefix> hub = List.of(web.v4.toPrefix(), web.v6.toPrefix());
+        filter.apply(new PacketFilter.Config(
+                List.of(), List.of(db.v4, db.v6), List.of(), List.of(), Set.of(), Set.of(51_819), List.of(), hub));
+        for (Address address : List.of(db.v4, db.v6)) {
+            assertEquals(0, web.countLostPings(1, address), "path probes from the hub should be allowed");
+            assertEquals(1, laptop.countLostPings(1, address), "pings from another tenant should be blocked");
+        }
+
+        filter.apply(null);
+        assertTrue(canReach(laptop, db.v4, 22), "all traffic should be allowed without a policy");
+        firewall.release();
     }
 
-    /** Checks that nft loads the tables generated from up to 1,000 random rules. */
     @Test
     void nftAcceptsThousandRandomRules() {
-        assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");
         Random random = new Random(31);
         String[] portFormats = {"tcp/%d", "udp/%d", "tcp/%d-60000", "udp/%1$d-%1$d", "icmp", "tcp", "udp"};
-        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
-            WireGuardTestbed.Node node = testbed.add("a");
-            for (int count : new int[] {1, 10, 1_000}) {
-                FilterRule[] rules = new FilterRule[count];
-                for (int i = 0; i < count; i++) {
-                    Prefix from = Prefix.of(POOLS.get(0).at(random.nextInt(60_000)), 20 + random.nextInt(13));
-                    PortRange ports = PortRange.parse(
-                            portFormats[random.nextInt(portFormats.length)].formatted(1 + random.nextInt(59_000)));
-                    rules[i] = new FilterRule(
-                            List.of(from, node.v6.toPrefix()),
-                            random.nextInt(4) == 0 ? List.of(Prefix.parse("0.0.0.0/0"), PRINTER.toPrefix()) : null,
-                            random.nextInt(9) == 0 ? null : List.of(ports));
-                }
-                NftablesFirewall firewall = firewall(node);
-                assertEquals("", filter(node, firewall).apply(config(node, rules)));
-                firewall.release();
+        Node node = testbed.add("a");
+        for (int count : new int[] {1, 10, 1_000}) {
+            FilterRule[] rules = new FilterRule[count];
+            for (int i = 0; i < count; i++) {
+                Prefix from = Prefix.of(POOLS.get(0).at(random.nextInt(60_000)), 20 + random.nextInt(13));
+                PortRange ports = PortRange.parse(
+                        portFormats[random.nextInt(portFormats.length)].formatted(1 + random.nextInt(59_000)));
+                rules[i] = new FilterRule(
+                        List.of(from, node.v6.toPrefix()),
+                        random.nextInt(4) == 0 ? List.of(Prefix.parse("0.0.0.0/0"), PRINTER.toPrefix()) : null,
+                        random.nextInt(9) == 0 ? null : List.of(ports));
             }
+            NftablesFirewall firewall = firewall(node);
+            assertEquals("", filter(node, firewall).apply(config(node, rules)));
+            firewall.release();
         }
     }
 
     /** Verifies that an error in one nftables table is reported while it persists, regardless of other tables. */
     @Test
     void tracksErrorsPerTable() {
-        assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");
         String validRules = "chain in { type filter hook input priority 0;\niifname \"none\" drop\n}\n";
-        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
-            NftablesFirewall firewall = firewall(testbed.add("a"));
-            String error = firewall.apply("refused", "no such words drop\n");
-            assertTrue(error.startsWith("nft failed to load the firewall rules: "), error);
-            assertEquals("", firewall.apply("taken", validRules));
-            assertEquals(error, firewall.apply("refused", "no such words drop\n"));
-            assertEquals("", firewall.apply("taken", validRules));
-            firewall.release();
-        }
+        NftablesFirewall firewall = firewall(testbed.add("a"));
+        String error = firewall.apply("refused", "no such words drop\n");
+        assertTrue(error.startsWith("nft failed to load the firewall rules: "), error);
+        assertEquals("", firewall.apply("taken", validRules));
+        assertEquals(error, firewall.apply("refused", "no such words drop\n"));
+        assertEquals("", firewall.apply("taken", validRules));
+        firewall.release();
     }
 
-    /**
-     * Verifies that the filter rules stay active after the agent stops. A restarted agent removes them if there is no
-     * longer a policy.
-     */
+    /** Filter rules stay active after the agent stops. A restarted agent removes them if there is no policy. */
     @Test
     void rulesSurviveAgentRestart() {
-        assertTrue(NftablesFirewall.isInstalled(), "'nft' is not installed");
-        try (WireGuardTestbed testbed = WireGuardTestbed.open()) {
-            WireGuardTestbed.Node node = testbed.add("a");
-            NftablesFirewall first = firewall(node);
-            filter(node, first).apply(config(node));
-            first.release();
-            assertTrue(node.run("nft", "list", "ruleset").contains("hook prerouting"));
-            filter(node, firewall(node)).apply(null);
-            assertEquals("", node.run("nft", "list", "ruleset"));
-        }
+        Node node = testbed.add("a");
+        NftablesFirewall first = firewall(node);
+        filter(node, first).apply(config(node));
+        first.release();
+        assertTrue(node.run("nft", "list", "ruleset").contains("hook prerouting"));
+        filter(node, firewall(node)).apply(null);
+        assertEquals("", node.run("nft", "list", "ruleset"));
     }
 }

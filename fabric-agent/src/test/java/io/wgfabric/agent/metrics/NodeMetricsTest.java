@@ -1,10 +1,10 @@
 package io.wgfabric.agent.metrics;
 
+import static io.wgfabric.agent.TestFixtures.mainOnly;
+import static io.wgfabric.agent.TestFixtures.testKey;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.wgfabric.agent.wireguard.ActualInterface;
-import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
@@ -99,38 +99,22 @@ class NodeMetricsTest {
                         .get("info{version=\"0.1.0\",backend=\"a\\\"} 2\\n\\\\b\"}"));
     }
 
-    private static ActualNetwork networkWithReceived(Map<Integer, Long> received) {
+    private static long totalAfter(TrafficCounter counter, Map<Integer, Long> received) {
         Map<PublicKey, ActualPeer> peers = received.entrySet().stream()
                 .collect(Collectors.toMap(
-                        entry -> {
-                            byte[] key = new byte[PublicKey.BYTES];
-                            key[0] = entry.getKey().byteValue();
-                            return PublicKey.of(key);
-                        },
+                        entry -> testKey(entry.getKey()),
                         entry -> new ActualPeer(Set.of(), null, 0, null, entry.getValue(), 0)));
-        ActualInterface slot = new ActualInterface(true, true, 1420, null, 51820, Set.of(), peers, Map.of());
-        return new ActualNetwork(slot, ActualInterface.absent());
+        return counter.update(mainOnly(null, peers)).received();
     }
 
     @Test
     void byteCountersNeverDecreaseWhenPeersLeave() {
         TrafficCounter counter = new TrafficCounter();
 
-        assertEquals(
-                0,
-                counter.update(networkWithReceived(Map.of(1, 1000L, 2, 50L))).received(),
-                "the first sample only sets the baseline");
-        assertEquals(
-                7, counter.update(networkWithReceived(Map.of(1, 1002L, 2, 55L))).received());
-        assertEquals(
-                7, counter.update(networkWithReceived(Map.of(2, 55L))).received(), "total after node 1 is removed");
-        assertEquals(
-                27,
-                counter.update(networkWithReceived(Map.of(2, 55L, 3, 20L))).received(),
-                "total after node 3 is added");
-        assertEquals(
-                30,
-                counter.update(networkWithReceived(Map.of(2, 3L, 3, 20L))).received(),
-                "total after the entry of node 2 is recreated");
+        assertEquals(0, totalAfter(counter, Map.of(1, 1000L, 2, 50L)), "the first sample only sets the baseline");
+        assertEquals(7, totalAfter(counter, Map.of(1, 1002L, 2, 55L)));
+        assertEquals(7, totalAfter(counter, Map.of(2, 55L)), "total after node 1 is removed");
+        assertEquals(27, totalAfter(counter, Map.of(2, 55L, 3, 20L)), "total after node 3 is added");
+        assertEquals(30, totalAfter(counter, Map.of(2, 3L, 3, 20L)), "total after the entry of node 2 is recreated");
     }
 }

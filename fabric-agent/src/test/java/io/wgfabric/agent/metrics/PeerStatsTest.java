@@ -1,5 +1,11 @@
 package io.wgfabric.agent.metrics;
 
+import static io.wgfabric.agent.TestFixtures.addresses;
+import static io.wgfabric.agent.TestFixtures.netmapOf;
+import static io.wgfabric.agent.TestFixtures.peerMember;
+import static io.wgfabric.agent.TestFixtures.prefixes;
+import static io.wgfabric.agent.TestFixtures.testKey;
+import static io.wgfabric.agent.TestFixtures.upInterface;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -7,15 +13,8 @@ import io.wgfabric.agent.paths.PeerPath;
 import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
-import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
-import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.netmap.Netmap;
@@ -36,11 +35,9 @@ class PeerStatsTest {
     private static ActualInterface slot(ActualPeer... peers) {
         Map<PublicKey, ActualPeer> byKey = new HashMap<>();
         for (ActualPeer peer : peers) {
-            byte[] key = new byte[PublicKey.BYTES];
-            key[0] = (byte) (byKey.size() + 1);
-            byKey.put(PublicKey.of(key), peer);
+            byKey.put(testKey(byKey.size() + 1), peer);
         }
-        return new ActualInterface(true, true, 1420, null, 51820, Set.of(), byKey, Map.of());
+        return upInterface(null, byKey);
     }
 
     private static ActualPeer peer(@Nullable Instant handshake, long received, long sent) {
@@ -81,34 +78,15 @@ class PeerStatsTest {
         assertNull(PeerStats.NONE.traffic());
     }
 
-    private static PublicKey key(long number) {
-        byte[] key = new byte[PublicKey.BYTES];
-        key[0] = (byte) number;
-        return PublicKey.of(key);
-    }
-
     private static Member member(long id) {
-        return new Member(
-                NodeId.of(id),
-                new NodeName("n" + id),
-                Role.PEER,
-                List.of(Address.parse("10.0.0." + id)),
-                new NodeKeys(key(id), key(id == 2 ? 1 : 100 + id)),
-                new NodeEndpoints(List.of(Address.parse("192.0.2." + id)), 51820, 51821),
-                Instant.EPOCH,
-                null,
-                null);
+        NodeKeys keys = new NodeKeys(testKey(id), testKey(id == 2 ? 1 : 100 + id));
+        return peerMember(id, keys, addresses("10.0.0." + id), addresses("192.0.2." + id), Instant.EPOCH, null);
     }
 
     @Test
     void reportsPathAndHandshakeAgePerPeer() {
-        Netmap netmap = new Netmap(
-                ClusterId.of(1),
-                1,
-                new Revision(1),
-                1420,
-                List.of(Prefix.parse("10.0.0.0/16")),
-                List.of(member(1), member(2), member(3), member(4), member(5)));
+        List<Member> members = List.of(member(1), member(2), member(3), member(4), member(5));
+        Netmap netmap = netmapOf(1, prefixes("10.0.0.0/16"), members);
         // The main interface has entries for members 1 and 2. The spare interface has a session with member 2.
         ActualNetwork actual = new ActualNetwork(
                 slot(peer(NOW.minusSeconds(70), 1, 1), peer(null, 1, 1)), slot(peer(NOW.minusSeconds(9), 1, 1)));

@@ -20,9 +20,7 @@ class StunCodecTest {
     private static final Endpoint V6 = Endpoint.parse("[2001:db8:1234:5678:11:2233:4455:6677]:32853");
     private static final Bytes TRANSACTION = Bytes.parseHex("b7e7a701bc34d686fa87dfae");
 
-    /**
-     * The sample STUN request from RFC 5769 section 2.1. It includes PRIORITY, a comprehension-required ICE attribute.
-     */
+    /** The sample STUN request from RFC 5769 section 2.1, with the comprehension-required attribute PRIORITY. */
     private static final byte[] REQUEST = hex("000100582112a442b7e7a701bc34d686fa87dfae"
             + "802200105354554e207465737420636c69656e74"
             + "002400046e0001ff"
@@ -45,10 +43,7 @@ class StunCodecTest {
             + "00080014a382954e4be67bf11784c97c8292c275bfe3ed41"
             + "80280004c8fb0b4c");
 
-    /**
-     * The sample STUN request with long-term authentication from RFC 5769 section 2.4. It has long-term credentials,
-     * which this server ignores, and no fingerprint.
-     */
+    /** The sample STUN request from RFC 5769 section 2.4, with long-term credentials and no fingerprint. */
     private static final byte[] LONG_TERM_REQUEST = hex("000100602112a44278ad3433c6ad72c029da412e"
             + "00060012e3839ee38388e383aae38383e382afe382b90000"
             + "0015001c662f2f3439396b3935346436 4f4c33346f4c394653547679363473 41"
@@ -104,10 +99,7 @@ class StunCodecTest {
         assertEquals(44, response.length, "the response must have no fingerprint if the request has none");
     }
 
-    /**
-     * Verifies that a STUN request that consists of only a header is answered. {@code turnutils_stunclient} and most
-     * other clients send a request without attributes.
-     */
+    /** {@code turnutils_stunclient} and most other STUN clients send a request without attributes. */
     @Test
     void respondsToHeaderOnlyRequest() {
         byte[] bare = hex("000100002112a442b7e7a701bc34d686fa87dfae");

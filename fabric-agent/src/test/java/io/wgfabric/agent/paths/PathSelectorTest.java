@@ -1,5 +1,9 @@
 package io.wgfabric.agent.paths;
 
+import static io.wgfabric.agent.TestFixtures.addresses;
+import static io.wgfabric.agent.TestFixtures.mainOnly;
+import static io.wgfabric.agent.TestFixtures.netmapOf;
+import static io.wgfabric.agent.TestFixtures.prefixes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -10,7 +14,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.ActualPeer;
-import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
@@ -30,7 +33,6 @@ import io.wgfabric.core.netmap.Netmap.Member;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -43,6 +45,7 @@ import org.junit.jupiter.api.Test;
 
 class PathSelectorTest {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+    private static final List<Prefix> POOLS = prefixes("10.9.0.0/24");
 
     private final Member hubA = member(1, Role.MGMT, "192.0.2.1", null);
     private final Member hubB = member(2, Role.MGMT, "192.0.2.2", null);
@@ -59,8 +62,7 @@ class PathSelectorTest {
                 role,
                 List.of(Address.parse("10.9.0." + id), Address.parse("fd00::" + id)),
                 new NodeKeys(key(2 * id), key(2 * id + 1)),
-                new NodeEndpoints(
-                        Arrays.stream(address.split(" ")).map(Address::parse).toList(), 51820, 51821, reflexive),
+                new NodeEndpoints(addresses(address.split(" ")), 51820, 51821, reflexive),
                 START.minusSeconds(1000 - id),
                 role == Role.MGMT ? "m" + id + ".example.net:7443" : null,
                 null);
@@ -116,41 +118,19 @@ class PathSelectorTest {
                     member -> member.id().equals(self.id()) || member.id().equals(other.id()));
             members.addAll(List.of(self, other));
             members.addAll(List.of(others));
-            Netmap netmap = new Netmap(
-                    ClusterId.of(1), 1, new Revision(5), 1420, List.of(Prefix.parse("10.9.0.0/24")), members);
-            ActualInterface main = new ActualInterface(true, true, 1420, key(99), 51820, Set.of(), peers, Map.of());
-            Map<NodeId, PeerPath> all = paths.select(
-                    netmap,
-                    self,
-                    new ActualNetwork(main, ActualInterface.absent()),
-                    node -> pings.getOrDefault(node, PingResult.NONE),
-                    now);
-            PeerPath path = all.get(other.id());
+            PeerPath path = select(netmapOf(5, POOLS, members)).get(other.id());
             assertNotNull(path);
             return path;
         }
 
-        /** Returns the path to another node in a hub-and-spoke topology, or null if there is none. */
+        /** Returns the path to another node in a hub-and-spoke topology. */
         @Nullable PeerPath hubPathTo(Member other, List<Member> members) {
-            Netmap netmap = new Netmap(
-                    ClusterId.of(1),
-                    1,
-                    new Revision(5),
-                    1420,
-                    List.of(Prefix.parse("10.9.0.0/24")),
-                    members,
-                    null,
-                    null,
-                    Topology.HUB,
-                    null);
-            ActualInterface main = new ActualInterface(true, true, 1420, key(99), 51820, Set.of(), peers, Map.of());
-            return paths.select(
-                            netmap,
-                            self,
-                            new ActualNetwork(main, ActualInterface.absent()),
-                            node -> pings.getOrDefault(node, PingResult.NONE),
-                            now)
-                    .get(other.id());
+            return select(netmapOf(POOLS, members, Topology.HUB, null)).get(other.id());
+        }
+
+        private Map<NodeId, PeerPath> select(Netmap netmap) {
+            ActualNetwork actual = mainOnly(key(99), peers);
+            return paths.select(netmap, self, actual, node -> pings.getOrDefault(node, PingResult.NONE), now);
         }
 
         void refreshHubSessions() {
@@ -162,13 +142,7 @@ class PathSelectorTest {
     @Test
     void newPeerShortcutMatchesFullEvaluation() {
         Member newer = member(6, Role.PEER, "192.0.2.6", null);
-        Netmap netmap = new Netmap(
-                ClusterId.of(1),
-                1,
-                new Revision(6),
-                1420,
-                List.of(),
-                List.of(hubA, hubB, publicPeer, left, right, newer));
+        Netmap netmap = netmapOf(6, List.of(), List.of(hubA, hubB, publicPeer, left, right, newer));
         TestNode evaluated = new TestNode(publicPeer);
         TestNode fastTracked = new TestNode(publicPeer);
         fastTracked.pathTo(hubA);
@@ -199,23 +173,12 @@ class PathSelectorTest {
         PeerPath relayed = local.pathTo(right);
         Member newer = member(6, Role.PEER, "192.0.2.6", null);
         Member natPeer = member(7, Role.PEER, "10.2.0.7", nat("198.51.100.7:7007", true));
-        Netmap all = new Netmap(
-                ClusterId.of(1),
-                1,
-                new Revision(6),
-                1420,
-                List.of(),
-                List.of(hubA, hubB, publicPeer, left, right, newer, natPeer));
-        ActualNetwork actual = new ActualNetwork(
-                new ActualInterface(true, true, 1420, key(99), 51820, Set.of(), local.peers, Map.of()),
-                ActualInterface.absent());
-        Predicate<Member> affectsOthers = peer -> local.paths.select(
-                all,
-                all.filterMembers(member -> member.isHub() || member.equals(peer)),
-                left,
-                actual,
-                node -> PingResult.NONE,
-                now);
+        Netmap all = netmapOf(6, List.of(), List.of(hubA, hubB, publicPeer, left, right, newer, natPeer));
+        ActualNetwork actual = mainOnly(key(99), local.peers);
+        Predicate<Member> affectsOthers = peer -> {
+            Netmap subset = all.filterMembers(member -> member.isHub() || member.equals(peer));
+            return local.paths.select(all, subset, left, actual, node -> PingResult.NONE, now);
+        };
 
         assertEquals(Set.of(right.id()), local.paths.unstable());
         assertFalse(affectsOthers.test(newer));
@@ -231,30 +194,27 @@ class PathSelectorTest {
     }
 
     private static PeerPath.@Nullable Direct attempt(PeerPath path) {
-        assertTrue(path instanceof PeerPath.Relayed, path.toString());
-        return ((PeerPath.Relayed) path).attempt();
+        return assertInstanceOf(PeerPath.Relayed.class, path, path.toString()).attempt();
     }
 
     private static NodeId via(PeerPath path) {
-        assertTrue(path instanceof PeerPath.Relayed, path.toString());
-        return ((PeerPath.Relayed) path).via();
+        return assertInstanceOf(PeerPath.Relayed.class, path, path.toString()).via();
     }
 
     private static PeerPath.Direct direct(PeerPath path) {
-        assertTrue(path instanceof PeerPath.Direct, path.toString());
-        return (PeerPath.Direct) path;
+        return assertInstanceOf(PeerPath.Direct.class, path, path.toString());
+    }
+
+    private static String endpoint(PeerPath.Direct path) {
+        EndpointCandidate candidate = path.candidate();
+        return String.valueOf(candidate == null ? null : candidate.main());
     }
 
     @Test
     void nodeBehindNatInitiatesToPublicNode() {
         PeerPath.Direct toPublic = direct(new TestNode(left).pathTo(publicPeer));
         assertTrue(toPublic.initiator());
-        assertEquals(
-                "192.0.2.3:51820",
-                String.valueOf(
-                        toPublic.candidate() == null
-                                ? null
-                                : toPublic.candidate().main()));
+        assertEquals("192.0.2.3:51820", endpoint(toPublic));
         assertEquals(PathSelector.KEEPALIVE_SECONDS, toPublic.keepaliveSeconds());
         PeerPath.Direct toLeft = direct(new TestNode(publicPeer).pathTo(left));
         assertFalse(toLeft.initiator());
@@ -271,10 +231,7 @@ class PathSelectorTest {
         PeerPath.Direct first = attempt(nodeB.pathTo(left));
         assertNotNull(first);
         assertTrue(first.initiator(), "the newer node must initiate");
-        assertEquals(
-                "198.51.100.4:4004",
-                String.valueOf(
-                        first.candidate() == null ? null : first.candidate().main()));
+        assertEquals("198.51.100.4:4004", endpoint(first));
         PeerPath.Direct passive = attempt(nodeA.pathTo(right));
         assertNotNull(passive, "the responder must accept handshakes during the head start");
         assertFalse(passive.initiator());
@@ -331,10 +288,7 @@ class PathSelectorTest {
         direct(local.pathTo(moved));
     }
 
-    /**
-     * Verifies that a lost direct path through a NAT is retried immediately and then every 15 seconds. After a NAT
-     * reboot the new endpoint can arrive long before the old path is detected as dead.
-     */
+    /** After a NAT reboots, the peer's new endpoint can arrive long before the old path is detected as dead. */
     @Test
     void retriesLostNatPathImmediatelyThenEveryFifteenSeconds() {
         TestNode local = holePunchedNode();
@@ -394,10 +348,7 @@ class PathSelectorTest {
         direct(local.pathTo(right));
     }
 
-    /**
-     * Returns how long a node takes to fall back to a relay when every ping to the peer is lost. Evaluates paths at the
-     * interval that the selector requests.
-     */
+    /** Returns how long a node takes to fall back to a relay when every ping to the peer is lost. */
     private Duration timeUntilFallback(TestNode local, Member other) {
         Instant died = now;
         Instant pingSentAt = null;
@@ -439,10 +390,7 @@ class PathSelectorTest {
         direct(local.pathTo(other));
     }
 
-    /**
-     * Verifies that both ends of an idle tunnel detect the failure of its path within 15 seconds. The initiator pings
-     * periodically, and the responder notices when the pings stop.
-     */
+    /** The initiator of an idle tunnel pings periodically, and the responder notices when the pings stop. */
     @Test
     void detectsDeadIdlePathWithinFifteenSeconds() {
         Member other = member(6, Role.PEER, "192.0.2.6", null);
@@ -514,10 +462,7 @@ class PathSelectorTest {
     void peersBehindSameNatStartDirect() {
         Member lanPeer = with(right, nat("198.51.100.4:5005", true), null);
         PeerPath.Direct path = direct(new TestNode(lanPeer).pathTo(left));
-        assertEquals(
-                "10.1.0.4:51820",
-                String.valueOf(
-                        path.candidate() == null ? null : path.candidate().main()));
+        assertEquals("10.1.0.4:51820", endpoint(path));
     }
 
     @Test
@@ -545,8 +490,7 @@ class PathSelectorTest {
             PeerPath path = local.pathTo(other);
             PeerPath.Direct direct = path instanceof PeerPath.Relayed ? attempt(path) : direct(path);
             assertNotNull(direct);
-            tried.add(String.valueOf(
-                    direct.candidate() == null ? null : direct.candidate().main()));
+            tried.add(endpoint(direct));
             advance(Duration.ofSeconds(1));
         }
         assertEquals(Set.of("192.0.2.3:51820", "192.0.2.33:51820"), tried);
@@ -609,15 +553,10 @@ class PathSelectorTest {
 
     @Test
     void usesDirectPathWhenNoRelayExists() {
-        Netmap withoutRelays = new Netmap(
-                ClusterId.of(1), 1, new Revision(5), 1420, List.of(Prefix.parse("10.9.0.0/24")), List.of(left, right));
-        Map<NodeId, PeerPath> all = new PathSelector()
-                .select(
-                        withoutRelays,
-                        left,
-                        new ActualNetwork(ActualInterface.absent(), ActualInterface.absent()),
-                        node -> PingResult.NONE,
-                        now);
+        Netmap withoutRelays = netmapOf(5, POOLS, List.of(left, right));
+        ActualNetwork actual = new ActualNetwork(ActualInterface.absent(), ActualInterface.absent());
+        Map<NodeId, PeerPath> all =
+                new PathSelector().select(withoutRelays, left, actual, node -> PingResult.NONE, now);
         assertTrue(all.get(right.id()) instanceof PeerPath.Direct);
     }
 
@@ -636,10 +575,7 @@ class PathSelectorTest {
                 "a spoke without a hub must have no path");
     }
 
-    /**
-     * Verifies that two former spokes switch from the hub to a direct path together, after their handshake. If one end
-     * left the hub before the other's next evaluation, its packets would be dropped until then.
-     */
+    /** If one end of a tunnel stopped using the hub before the other, its packets would be dropped in between. */
     @Test
     void formerSpokesLeaveHubTogetherAfterHandshake() {
         TestNode spoke = new TestNode(left);
@@ -681,10 +617,7 @@ class PathSelectorTest {
                 new TestNode(hubA).hubPathTo(left, List.of(hubA, hubB, publicPeer, left)) instanceof PeerPath.Direct);
     }
 
-    /**
-     * Verifies that another node's overlay address is never used as a peer's endpoint. If a node claims another node's
-     * overlay address as its endpoint, packets to it would loop back into the tunnel.
-     */
+    /** Packets to an endpoint that is another node's overlay address would loop back into the tunnel. */
     @Test
     void ignoresOverlayAddressOfAnotherNodeAsCandidate() {
         Member malicious = member(6, Role.PEER, "10.9.0.3 192.0.2.6", null);
@@ -694,10 +627,7 @@ class PathSelectorTest {
         assertEquals("192.0.2.6:51820", candidate.main().toString());
     }
 
-    /**
-     * Verifies that loopback, multicast and overlay addresses are never used as a peer's endpoint. Nodes report their
-     * own endpoints, so a malicious node could make its peers send packets to themselves.
-     */
+    /** Nodes report their own endpoints, so a malicious node could make its peers send packets to themselves. */
     @Test
     void ignoresLoopbackMulticastAndOverlayCandidates() {
         Predicate<Address> isOverlay = Address.parse("10.9.0.4")::equals;

@@ -16,6 +16,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,18 +27,15 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("host")
 class LinkMonitorTest {
-    /**
-     * The number of consecutive reconcile passes that a test runs. An agent runs about this many in a few seconds while
-     * peers migrate.
-     */
+    /** An agent runs about this many reconcile passes in a few seconds during a key rotation. */
     private static final int PASSES = 50;
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
     private Path tempDir;
 
-    @SuppressWarnings("NullAway.Init")
-    private WireGuardTestbed testbed;
+    @AutoClose
+    private final WireGuardTestbed testbed = WireGuardTestbed.open();
 
     @SuppressWarnings("NullAway.Init")
     private Path commandLog;
@@ -46,8 +44,7 @@ class LinkMonitorTest {
     private Node a;
 
     @BeforeEach
-    void openTestbed() throws IOException {
-        testbed = WireGuardTestbed.open();
+    void addLoggedNode() throws IOException {
         a = testbed.add("a");
         commandLog = Files.createFile(tempDir.resolve("started"));
         Path wrapper = tempDir.resolve("counting");
@@ -59,12 +56,9 @@ class LinkMonitorTest {
     }
 
     @AfterEach
-    void closeTestbed() {
-        if (testbed != null) {
-            if (a != null) {
-                a.backend().release();
-            }
-            testbed.close();
+    void releaseBackend() {
+        if (a != null) {
+            a.backend().release();
         }
     }
 
@@ -89,8 +83,10 @@ class LinkMonitorTest {
         });
     }
 
-    private boolean isMonitored() {
-        return !a.processes("monitor").isEmpty();
+    private long monitorStarts() {
+        return loggedCommands().stream()
+                .filter(line -> line.contains("monitor"))
+                .count();
     }
 
     @Test
@@ -98,11 +94,7 @@ class LinkMonitorTest {
         testbed.add("b");
         testbed.converge();
         awaitIdle();
-        assertEquals(
-                1,
-                loggedCommands().stream()
-                        .filter(line -> line.contains("monitor"))
-                        .count());
+        assertEquals(1, monitorStarts());
     }
 
     @Test
@@ -166,14 +158,10 @@ class LinkMonitorTest {
         a.run("ip", "addr", "del", a.v4 + "/32", "dev", a.interfaceName);
         await().until(() -> !a.reconcile().changes().isEmpty());
         awaitIdle();
-        assertEquals(
-                2,
-                loggedCommands().stream()
-                        .filter(line -> line.contains("monitor"))
-                        .count());
+        assertEquals(2, monitorStarts());
 
         a.backend().release();
-        await().until(() -> !isMonitored());
+        await().until(() -> a.processes("monitor").isEmpty());
         a.backend().release();
     }
 }

@@ -1,5 +1,7 @@
 package io.wgfabric.agent.routing;
 
+import static io.wgfabric.agent.TestFixtures.addresses;
+import static io.wgfabric.agent.TestFixtures.prefixes;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -48,14 +50,7 @@ class PolicyRoutingRulesTest {
 
     private static RouteConfig routeConfig(boolean exit, String... subnets) {
         return new RouteConfig(
-                List.of(Address.parse("10.9.0.1")),
-                POOL,
-                List.of(subnets).stream().map(Prefix::parse).toList(),
-                Set.of(),
-                Set.of(51820),
-                Set.of(),
-                MANAGER,
-                exit);
+                addresses("10.9.0.1"), POOL, prefixes(subnets), Set.of(), Set.of(51820), Set.of(), MANAGER, exit);
     }
 
     private static List<String> changes(RouteConfig config, String listing, String... ownChanges) {
@@ -78,10 +73,7 @@ class PolicyRoutingRulesTest {
         assertEquals("rule add pref 5182 from all lookup 5182 protocol kernel", exit.get(exit.size() - 1));
     }
 
-    /**
-     * Verifies that other programs' rules with kernel-assigned priorities are moved behind the overlay rules. A
-     * full-tunnel wg-quick configuration adds two rules without an explicit priority.
-     */
+    /** A full-tunnel wg-quick configuration adds two routing rules without an explicit priority. */
     @Test
     void movesAutoPriorityRulesAfterOverlayRules() {
         String wgQuickRules = """
@@ -95,12 +87,8 @@ class PolicyRoutingRulesTest {
                         "rule add pref 32764 from all lookup main suppress_prefixlength 0",
                         "rule del pref 179 from all lookup main suppress_prefixlength 0"),
                 changes(routeConfig(false, "10.77.0.0/16"), INSTALLED_RULES.replace("181:", wgQuickRules + "181:")));
-        String explicitPriorityRule = "100:\tfrom 192.0.2.1 lookup 7\n";
-        assertEquals(
-                List.of(),
-                changes(
-                        routeConfig(false, "10.77.0.0/16"),
-                        INSTALLED_RULES.replace("181:", explicitPriorityRule + "181:")));
+        String withExplicitPriority = INSTALLED_RULES.replace("181:", "100:\tfrom 192.0.2.1 lookup 7\n181:");
+        assertEquals(List.of(), changes(routeConfig(false, "10.77.0.0/16"), withExplicitPriority));
     }
 
     @Test
@@ -124,40 +112,25 @@ class PolicyRoutingRulesTest {
         assertEquals(List.of(), changes(RouteConfig.empty(Set.of(51820)), DEFAULT_RULES));
     }
 
-    /**
-     * Verifies that the routing rules of another cluster on the same host are left in place. The other cluster is
-     * recognized by its WireGuard source port.
-     */
+    /** The routing rules of another cluster on the same host are recognized by their WireGuard source port. */
     @Test
     void preservesRulesOfAnotherCluster() {
+        List<Prefix> pools = prefixes("10.8.0.0/16");
         RouteConfig second = new RouteConfig(
-                List.of(Address.parse("10.8.0.1")),
-                List.of(Prefix.parse("10.8.0.0/16")),
-                List.of(),
-                Set.of(),
-                Set.of(51830),
-                Set.of(),
-                Set.of(),
-                false);
+                addresses("10.8.0.1"), pools, List.of(), Set.of(), Set.of(51830), Set.of(), Set.of(), false);
         assertEquals(3, changes(second, INSTALLED_RULES).size());
-        assertEquals(
-                List.of("rule del pref 182 from 10.9.0.1 lookup 5181"),
-                changes(
-                        RouteConfig.empty(Set.of(51830)),
-                        INSTALLED_RULES,
-                        "pref 182 from 10.9.0.1 lookup 5181",
-                        "pref 189 from all nop"));
+        String ownRule = "pref 182 from 10.9.0.1 lookup 5181";
+        List<String> teardown =
+                changes(RouteConfig.empty(Set.of(51830)), INSTALLED_RULES, ownRule, "pref 189 from all nop");
+        assertEquals(List.of("rule del " + ownRule), teardown);
     }
 
     @Test
     void parsesOnlyRoutesInOwnTables() {
         IpRoute exit = Iproute2Client.parseRoute("default table 5182 scope link src 10.9.0.1 metric 1000");
         assertEquals(new IpRoute(Prefix.parse("0.0.0.0/0"), Address.parse("10.9.0.1")), exit);
-        assertEquals(
-                Prefix.parse("::/0"),
-                Objects.requireNonNull(
-                                Iproute2Client.parseRoute("default table 5182 src fd00::1 metric 500 pref medium"))
-                        .destination());
+        IpRoute exitV6 = Iproute2Client.parseRoute("default table 5182 src fd00::1 metric 500 pref medium");
+        assertEquals(Prefix.parse("::/0"), Objects.requireNonNull(exitV6).destination());
         assertEquals(
                 new IpRoute(Prefix.parse("10.1.0.0/16"), null),
                 Iproute2Client.parseRoute("10.1.0.0/16 table 5181 scope link metric 1000"));
@@ -185,10 +158,6 @@ class PolicyRoutingRulesTest {
                 exit);
     }
 
-    /**
-     * Verifies that an unreachable exit node blocks internet traffic until its use is disabled. Uses the real kernel to
-     * install, reapply, change and remove the rules for both address families.
-     */
     @Test
     @Tag("host")
     void unreachableExitNodeBlocksInternetUntilDisabled() {
@@ -220,10 +189,7 @@ class PolicyRoutingRulesTest {
         }
     }
 
-    /**
-     * Verifies that a subnet route that contains the nodes' underlay addresses causes no routing loop. An operator
-     * approves a subnet route that contains the nodes' underlay addresses, such as a corporate 10.0.0.0/8.
-     */
+    /** An operator approves a subnet route that contains the nodes' underlay addresses, such as 10.0.0.0/8. */
     @Test
     @Tag("host")
     void subnetRouteCoveringUnderlayCausesNoRoutingLoop() {
@@ -247,10 +213,7 @@ class PolicyRoutingRulesTest {
         }
     }
 
-    /**
-     * Verifies that routing rules and routes are restored after another program has flushed them. Simulates a restart
-     * of systemd-networkd, which removes other programs' rules and routes.
-     */
+    /** Simulates a restart of systemd-networkd, which removes other programs' routing rules and routes. */
     @Test
     @Tag("host")
     void restoresFlushedRulesAndRoutes() {
@@ -265,10 +228,8 @@ class PolicyRoutingRulesTest {
             });
             String original = listRules(a);
             for (String command : List.of("ip rule flush", "ip -6 rule flush", "ip route flush table 5181")) {
-                a.run(
-                        "sh",
-                        "-c",
-                        command + "; ip rule add pref 32766 lookup main; ip -6 rule add pref 32766 lookup main; true");
+                String restoreMain = "ip rule add pref 32766 lookup main; ip -6 rule add pref 32766 lookup main";
+                a.run("sh", "-c", command + "; " + restoreMain + "; true");
                 await(command).until(() -> {
                     a.reconcile();
                     return a.countLostPings(1, b.v4) == 0
@@ -276,12 +237,9 @@ class PolicyRoutingRulesTest {
                             && listRules(a).contains("185:");
                 });
             }
-            assertTrue(listRules(a)
-                    .lines()
-                    .toList()
-                    .containsAll(original.lines()
-                            .filter(line -> line.startsWith("18"))
-                            .toList()));
+            List<String> ownRules =
+                    original.lines().filter(line -> line.startsWith("18")).toList();
+            assertTrue(listRules(a).lines().toList().containsAll(ownRules));
             a.backend().release();
         }
     }

@@ -8,10 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class SubprocessEnvironmentTest {
 
-    /**
-     * Verifies that subprocesses do not inherit the agent's own environment variables. A join token or passphrase in
-     * the agent's environment must not leak to long-running subprocesses.
-     */
+    /** A join token or passphrase in the agent's environment must not leak to long-running subprocesses. */
     @Test
     void subprocessesDoNotInheritFabricVariables() {
         // The build sets this variable, just as a systemd unit or container sets FABRIC_TOKEN.

@@ -19,10 +19,6 @@ class EndpointDiscoveryTest {
 
     private final EndpointDiscovery discovery = new EndpointDiscovery();
 
-    private static Endpoint endpoint(String text) {
-        return Endpoint.parse(text);
-    }
-
     private Optional<NodeEndpoints> confirmed(NodeEndpoints published) {
         Optional<NodeEndpoints> first = discovery.pollUpdate(LOCAL, true, published);
         assertTrue(first.isEmpty(), "an endpoint seen only once must not be reported");
@@ -31,43 +27,43 @@ class EndpointDiscoveryTest {
 
     @Test
     void nodeObservedAtLocalAddressIsNotBehindNat() {
-        discovery.observe("m1:7443", endpoint("10.0.0.2:51820"));
+        discovery.observe("m1:7443", Endpoint.parse("10.0.0.2:51820"));
         assertTrue(confirmed(PUBLISHED).isEmpty());
         assertTrue(discovery.nextManagerToQuery(MANAGERS, LOCAL).isEmpty());
     }
 
     @Test
     void reportsFirstObservationAndQueriesSecondManager() {
-        discovery.observe("m1:7443", endpoint("192.0.2.9:4000"));
+        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:4000"));
         assertEquals(Optional.of("m2:7443"), discovery.nextManagerToQuery(MANAGERS, LOCAL));
         NodeEndpoints reported = confirmed(PUBLISHED).orElseThrow();
-        assertEquals(new ReflexiveCandidate(endpoint("192.0.2.9:4000"), true), reported.reflexive());
+        assertEquals(new ReflexiveCandidate(Endpoint.parse("192.0.2.9:4000"), true), reported.reflexive());
         assertFalse(discovery.hasPendingUpdate(reported));
     }
 
     @Test
     void differentPortsIndicateEndpointDependentMapping() {
-        discovery.observe("m1:7443", endpoint("192.0.2.9:4000"));
-        discovery.observe("m2:7443", endpoint("192.0.2.9:4001"));
+        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:4000"));
+        discovery.observe("m2:7443", Endpoint.parse("192.0.2.9:4001"));
         ReflexiveCandidate reported = confirmed(PUBLISHED).orElseThrow().reflexive();
-        assertEquals(new ReflexiveCandidate(endpoint("192.0.2.9:4000"), false), reported);
+        assertEquals(new ReflexiveCandidate(Endpoint.parse("192.0.2.9:4000"), false), reported);
         assertTrue(discovery.nextManagerToQuery(MANAGERS, LOCAL).isEmpty());
     }
 
     @Test
     void newMappingDiscardsStaleObservations() {
-        discovery.observe("m1:7443", endpoint("192.0.2.9:4000"));
-        discovery.observe("m2:7443", endpoint("192.0.2.9:4000"));
+        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:4000"));
+        discovery.observe("m2:7443", Endpoint.parse("192.0.2.9:4000"));
         NodeEndpoints before = confirmed(PUBLISHED).orElseThrow();
-        discovery.observe("m1:7443", endpoint("192.0.2.9:5000"));
+        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:5000"));
         NodeEndpoints after = confirmed(before).orElseThrow();
-        assertEquals(new ReflexiveCandidate(endpoint("192.0.2.9:5000"), true), after.reflexive());
+        assertEquals(new ReflexiveCandidate(Endpoint.parse("192.0.2.9:5000"), true), after.reflexive());
     }
 
     @Test
     void keepsPublishedEndpointWithoutObservations() {
         NodeEndpoints before =
-                new NodeEndpoints(LOCAL, 51820, 51821, new ReflexiveCandidate(endpoint("192.0.2.9:1"), true));
+                new NodeEndpoints(LOCAL, 51820, 51821, new ReflexiveCandidate(Endpoint.parse("192.0.2.9:1"), true));
         assertTrue(confirmed(before).isEmpty());
         discovery.observe("m1:7443", null);
         assertFalse(discovery.hasObservations());
@@ -76,14 +72,14 @@ class EndpointDiscoveryTest {
     @Test
     void clearsReflexiveEndpointAfterLeavingNat() {
         NodeEndpoints before =
-                new NodeEndpoints(LOCAL, 51820, 51821, new ReflexiveCandidate(endpoint("192.0.2.9:1"), true));
-        discovery.observe("m1:7443", endpoint("10.0.0.2:51820"));
+                new NodeEndpoints(LOCAL, 51820, 51821, new ReflexiveCandidate(Endpoint.parse("192.0.2.9:1"), true));
+        discovery.observe("m1:7443", Endpoint.parse("10.0.0.2:51820"));
         assertEquals(PUBLISHED, confirmed(before).orElseThrow());
     }
 
     @Test
     void configuredAddressDisablesNatDetection() {
-        discovery.observe("m1:7443", endpoint("192.0.2.9:4000"));
+        discovery.observe("m1:7443", Endpoint.parse("192.0.2.9:4000"));
         assertTrue(discovery.pollUpdate(LOCAL, false, PUBLISHED).isEmpty());
         assertTrue(discovery.pollUpdate(LOCAL, false, PUBLISHED).isEmpty());
     }

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.underlay;
 
+import static io.wgfabric.agent.TestFixtures.prefixes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -128,16 +129,10 @@ class HostNetworksTest {
         KeyPair pair = KeyPairs.generateEd25519();
         Instant now = Instant.now();
         // Nothing listens on this port, so using the token would fail as unreachable.
-        String token = new JoinTokenCodec(CLUSTER, pair.getPrivate(), pair.getPublic())
-                .sign(new JoinToken(
-                        CLUSTER,
-                        TokenId.of(1),
-                        Role.PEER,
-                        now,
-                        now.plusSeconds(60),
-                        Bytes.of(new byte[32]),
-                        List.of("127.0.0.1:1"),
-                        POOLS));
+        Bytes pin = Bytes.of(new byte[32]);
+        JoinToken claims = new JoinToken(
+                CLUSTER, TokenId.of(1), Role.PEER, now, now.plusSeconds(60), pin, List.of("127.0.0.1:1"), POOLS);
+        String token = new JoinTokenCodec(CLUSTER, pair.getPrivate(), pair.getPublic()).sign(claims);
         JoinClient.JoinOptions options =
                 new JoinClient.JoinOptions(token, Role.PEER, new NodeName("a"), "wgf0", 51820, 51821, null, null);
         NodeStore store = new NodeStore(temp.resolve("node"));
@@ -156,12 +151,10 @@ class HostNetworksTest {
 
     @Test
     void selectsFirstNonOverlappingPool() {
-        List<Prefix> candidates =
-                List.of(Prefix.parse("10.120.0.0/16"), Prefix.parse("10.121.0.0/16"), Prefix.parse("172.16.0.0/16"));
+        List<Prefix> candidates = prefixes("10.120.0.0/16", "10.121.0.0/16", "172.16.0.0/16");
         assertEquals(candidates.get(0), HostNetworks.firstFree(candidates, List.of()));
-        HostNetworks.AttachedAddress lan = new HostNetworks.AttachedAddress("eth0", Address.parse("10.120.3.4"), 24);
-        assertEquals(candidates.get(1), HostNetworks.firstFree(candidates, List.of(lan)));
-        HostNetworks.AttachedAddress corporate = new HostNetworks.AttachedAddress("eth0", Address.parse("10.1.2.3"), 8);
-        assertEquals(candidates.get(2), HostNetworks.firstFree(candidates, List.of(corporate)));
+        assertEquals(
+                candidates.get(1), HostNetworks.firstFree(candidates, List.of(attached("eth0", "10.120.3.4", 24))));
+        assertEquals(candidates.get(2), HostNetworks.firstFree(candidates, List.of(attached("eth0", "10.1.2.3", 8))));
     }
 }

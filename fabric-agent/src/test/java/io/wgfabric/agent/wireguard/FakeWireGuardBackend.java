@@ -39,7 +39,6 @@ public final class FakeWireGuardBackend
         interfaces.add(null);
     }
 
-    /** Returns a backend initialized with the given state. */
     static FakeWireGuardBackend of(ActualNetwork state) {
         FakeWireGuardBackend backend = new FakeWireGuardBackend();
         for (int slot = 0; slot < 2; slot++) {
@@ -100,15 +99,11 @@ public final class FakeWireGuardBackend
         interfaces.set(1, null);
     }
 
-    /** Records a completed handshake with a peer. */
     public void handshake(int slot, PublicKey peer, Instant time) {
         FakeInterface iface = interfaces.get(slot);
         ActualPeer old = iface == null ? null : iface.peers.get(peer);
         if (iface != null && old != null) {
-            iface.peers.put(
-                    peer,
-                    new ActualPeer(
-                            old.allowedIps(), old.endpoint(), old.keepaliveSeconds(), time, 0, 0, old.presharedKey()));
+            iface.peers.put(peer, with(old, time, old.presharedKey()));
         }
     }
 
@@ -183,7 +178,6 @@ public final class FakeWireGuardBackend
                         peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), null, 0, 0, peer.presharedKey()));
     }
 
-    /** Removes the prefixes from the peers that currently own them. */
     private static void revokePrefixes(FakeInterface iface, Set<Prefix> prefixes) {
         iface.peers.replaceAll((key, peer) -> {
             Set<Prefix> remaining = new TreeSet<>(peer.allowedIps());
@@ -194,6 +188,14 @@ public final class FakeWireGuardBackend
 
     private static ActualPeer with(ActualPeer peer, Set<Prefix> allowed, @Nullable Endpoint endpoint, int keepalive) {
         return new ActualPeer(allowed, endpoint, keepalive, peer.lastHandshake(), 0, 0, peer.presharedKey());
+    }
+
+    private static ActualPeer with(ActualPeer peer, @Nullable Instant handshake, PresharedKey psk) {
+        return new ActualPeer(peer.allowedIps(), peer.endpoint(), peer.keepaliveSeconds(), handshake, 0, 0, psk);
+    }
+
+    private void putPeer(NetworkChange change, PublicKey key, ActualPeer peer) {
+        interfaceFor(change).peers.put(key, peer);
     }
 
     private ActualPeer peer(NetworkChange change, PublicKey key) {
@@ -216,47 +218,32 @@ public final class FakeWireGuardBackend
         ActualPeer peer = peer(change, change.key());
         Set<Prefix> allowed = new TreeSet<>(peer.allowedIps());
         allowed.addAll(change.added());
-        interfaceFor(change).peers.put(change.key(), with(peer, allowed, peer.endpoint(), peer.keepaliveSeconds()));
+        putPeer(change, change.key(), with(peer, allowed, peer.endpoint(), peer.keepaliveSeconds()));
     }
 
     @Override
     public void replaceAllowedIps(NetworkChange.ReplaceAllowedIps change) {
         revokePrefixes(interfaceFor(change), change.allowedIps());
         ActualPeer peer = peer(change, change.key());
-        interfaceFor(change)
-                .peers
-                .put(change.key(), with(peer, change.allowedIps(), peer.endpoint(), peer.keepaliveSeconds()));
+        putPeer(change, change.key(), with(peer, change.allowedIps(), peer.endpoint(), peer.keepaliveSeconds()));
     }
 
     @Override
     public void setEndpoint(NetworkChange.SetEndpoint change) {
         ActualPeer peer = peer(change, change.key());
-        interfaceFor(change)
-                .peers
-                .put(change.key(), with(peer, peer.allowedIps(), change.endpoint(), peer.keepaliveSeconds()));
+        putPeer(change, change.key(), with(peer, peer.allowedIps(), change.endpoint(), peer.keepaliveSeconds()));
     }
 
     @Override
     public void setKeepalive(NetworkChange.SetKeepalive change) {
         ActualPeer peer = peer(change, change.key());
-        interfaceFor(change).peers.put(change.key(), with(peer, peer.allowedIps(), peer.endpoint(), change.seconds()));
+        putPeer(change, change.key(), with(peer, peer.allowedIps(), peer.endpoint(), change.seconds()));
     }
 
     @Override
     public void setPresharedKey(NetworkChange.SetPresharedKey change) {
         ActualPeer old = peer(change, change.key());
-        interfaceFor(change)
-                .peers
-                .put(
-                        change.key(),
-                        new ActualPeer(
-                                old.allowedIps(),
-                                old.endpoint(),
-                                old.keepaliveSeconds(),
-                                old.lastHandshake(),
-                                0,
-                                0,
-                                change.presharedKey()));
+        putPeer(change, change.key(), with(old, old.lastHandshake(), change.presharedKey()));
     }
 
     @Override

@@ -1,11 +1,12 @@
 package io.wgfabric.agent.wireguard;
 
+import static io.wgfabric.agent.TestFixtures.addresses;
+import static io.wgfabric.agent.TestFixtures.mainOnly;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
@@ -31,47 +32,26 @@ class HandshakePacerTest {
     private final HandshakePacer pacer = new HandshakePacer("self");
 
     private DesiredNetwork desired(boolean initiator) {
-        return new DesiredNetwork(
-                List.of(Address.parse("10.0.0.1")),
-                List.of(),
-                1420,
-                new InterfaceKey(PrivateKey.generate(new SecureRandom()), 51820),
-                null,
-                List.of(new DesiredPeer(
-                        "n",
-                        ALLOWED,
-                        peerKey,
-                        null,
-                        ActualNetwork.MAIN,
-                        initiator,
-                        initiator ? ENDPOINT : null,
-                        null,
-                        initiator ? 25 : 0)));
+        DesiredPeer peer = initiator
+                ? new DesiredPeer("n", ALLOWED, peerKey, null, ActualNetwork.MAIN, true, ENDPOINT, null, 25)
+                : new DesiredPeer("n", ALLOWED, peerKey, null, ActualNetwork.MAIN, false, null, null, 0);
+        return network(List.of(peer));
+    }
+
+    private static DesiredNetwork network(List<DesiredPeer> peers) {
+        InterfaceKey key = new InterfaceKey(PrivateKey.generate(new SecureRandom()), 51820);
+        return new DesiredNetwork(addresses("10.0.0.1"), List.of(), 1420, key, null, peers);
     }
 
     private ActualNetwork actual(@Nullable Instant handshake) {
-        return new ActualNetwork(
-                new ActualInterface(
-                        true,
-                        true,
-                        1420,
-                        null,
-                        51820,
-                        Set.of(),
-                        Map.of(peerKey, new ActualPeer(ALLOWED, ENDPOINT, 25, handshake, 0, 148)),
-                        Map.of()),
-                ActualInterface.absent());
+        return mainOnly(null, Map.of(peerKey, new ActualPeer(ALLOWED, ENDPOINT, 25, handshake, 0, 148)));
     }
 
     private int retriesAt(boolean initiator, @Nullable Instant handshake, long millis) {
         return retriesAt(initiator, handshake, handshake, millis);
     }
 
-    /**
-     * Returns the number of handshakes that the pacer retries at the given time.
-     *
-     * @param laterHandshake the handshake time that a second read of the interface returns
-     */
+    /** Returns how many handshakes are retried if a second read of the interface shows {@code laterHandshake}. */
     private int retriesAt(
             boolean initiator, @Nullable Instant handshake, @Nullable Instant laterHandshake, long millis) {
         List<NetworkChange> changes = pacer.retry(
@@ -124,28 +104,15 @@ class HandshakePacerTest {
             .toList();
 
     private static DesiredPeer peer(int number) {
-        return new DesiredPeer(
-                String.format(Locale.ROOT, "n%02d", number),
-                Set.of(Prefix.parse("10.0.1." + number + "/32")),
-                KEYS.get(number),
-                null,
-                ActualNetwork.MAIN,
-                true,
-                ENDPOINT,
-                null,
-                25);
+        String id = String.format(Locale.ROOT, "n%02d", number);
+        Set<Prefix> allowed = Set.of(Prefix.parse("10.0.1." + number + "/32"));
+        return new DesiredPeer(id, allowed, KEYS.get(number), null, ActualNetwork.MAIN, true, ENDPOINT, null, 25);
     }
 
     private static DesiredNetwork mesh() {
-        return new DesiredNetwork(
-                List.of(Address.parse("10.0.0.1")),
-                List.of(),
-                1420,
-                new InterfaceKey(PrivateKey.generate(new SecureRandom()), 51820),
-                null,
-                IntStream.range(0, PEER_COUNT)
-                        .mapToObj(HandshakePacerTest::peer)
-                        .toList());
+        return network(IntStream.range(0, PEER_COUNT)
+                .mapToObj(HandshakePacerTest::peer)
+                .toList());
     }
 
     /** Returns a state in which all peers are configured and the given ones have completed a handshake. */
@@ -155,9 +122,7 @@ class HandshakePacerTest {
             Instant handshake = numbers.contains(number) ? START : null;
             peers.put(KEYS.get(number), new ActualPeer(peer(number).allowedIps(), ENDPOINT, 0, handshake, 0, 0));
         }
-        return new ActualNetwork(
-                new ActualInterface(true, true, 1420, null, 51820, Set.of(), peers, Map.of()),
-                ActualInterface.absent());
+        return mainOnly(null, peers);
     }
 
     private static Set<Integer> started(DesiredNetwork paced) {

@@ -13,8 +13,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stages of a key rotation test, each defining the desired WireGuard state of a node and its peer. They cover
- * startup, key rotation, and then all other kinds of change at once. The keys are deterministic, so the states are the
+ * The stages of a key rotation test, each defining the desired WireGuard state of a node and its peer. The keys are the
  * same in every process.
  */
 public enum KeyRotationTestStage {

@@ -1,5 +1,8 @@
 package io.wgfabric.agent.wireguard;
 
+import static io.wgfabric.agent.TestFixtures.addresses;
+import static io.wgfabric.agent.TestFixtures.prefixes;
+import static io.wgfabric.agent.TestFixtures.testPsk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -76,8 +79,7 @@ class ReconcilerPropertyTest {
             ReconcilePlan recoveryPlan = Reconciler.reconcile(desired, crashed.read(), scenario.now);
             crashed.apply(recoveryPlan.changes());
             assertEquals(after, crashed.read(), context + ", crash after " + applied + " of " + plan.changes());
-            assertRecoversFromTornChange(
-                    scenario, FakeWireGuardBackend.of(before), plan.changes(), applied, after, context);
+            assertRecoversFromTornChange(scenario, before, plan.changes(), applied, after, context);
         }
         assertConnectivityPreserved(scenario, before, after, context);
         if (secondPlan.isConverged()) {
@@ -102,17 +104,15 @@ class ReconcilerPropertyTest {
         throw new AssertionError(context + ": not converged after " + MAX_RESTARTS + " changes");
     }
 
-    /**
-     * Asserts that the next plan repairs a partially applied change, such as a peer without its allowed IPs or a key
-     * with only some of its peers.
-     */
+    /** Asserts that the next reconcile pass repairs a half-applied change, such as a peer without its allowed IPs. */
     private static void assertRecoversFromTornChange(
             RandomScenario scenario,
-            FakeWireGuardBackend backend,
+            ActualNetwork before,
             List<NetworkChange> changes,
             int index,
             ActualNetwork after,
             String context) {
+        FakeWireGuardBackend backend = FakeWireGuardBackend.of(before);
         NetworkChange torn = changes.get(index);
         NetworkChange partial = torn;
         if (torn instanceof NetworkChange.AddPeer add) {
@@ -150,17 +150,12 @@ class ReconcilerPropertyTest {
             RandomScenario scenario, ActualNetwork before, ActualNetwork after, String context) {
         DesiredNetwork desired = scenario.desired();
         for (int slot = 0; slot < 2; slot++) {
-            InterfaceKey ownKey = desired.slot(slot);
-            if (ownKey == null
-                    || !Objects.equals(
-                            ownKey.privateKey().publicKey(), before.slot(slot).publicKey())) {
+            if (isRekeyed(desired, before, slot)) {
                 continue;
             }
             for (DesiredPeer peer : desired.peers()) {
-                PublicKey key = peer.key(slot);
-                ActualPeer old = key == null ? null : before.slot(slot).peers().get(key);
-                ActualPeer current =
-                        key == null ? null : after.slot(slot).peers().get(key);
+                ActualPeer old = entry(before, slot, peer);
+                ActualPeer current = entry(after, slot, peer);
                 if (old != null && current != null) {
                     assertEquals(old.lastHandshake(), current.lastHandshake(), context);
                 }
@@ -181,12 +176,8 @@ class ReconcilerPropertyTest {
         for (DesiredPeer peer : desired.peers()) {
             for (Prefix prefix : peer.allowedIps()) {
                 int slot = activeSlot(before, prefix);
-                InterfaceKey ownKey = desired.slot(slot);
                 boolean stays = peer.slot() == slot;
-                boolean rekeyed = ownKey == null
-                        || !Objects.equals(
-                                ownKey.privateKey().publicKey(),
-                                before.slot(slot).publicKey());
+                boolean rekeyed = isRekeyed(desired, before, slot);
                 boolean pskMissing = peer.psk(slot) == null && !hasPresharedKey(before, slot, peer);
                 if (isLive(before, slot, peer, prefix, scenario.now) && !(stays && rekeyed) && !pskMissing) {
                     assertTrue(
@@ -197,9 +188,19 @@ class ReconcilerPropertyTest {
         }
     }
 
-    private static boolean hasPresharedKey(ActualNetwork network, int slot, DesiredPeer peer) {
+    private static boolean isRekeyed(DesiredNetwork desired, ActualNetwork before, int slot) {
+        InterfaceKey key = desired.slot(slot);
+        return key == null
+                || !key.privateKey().publicKey().equals(before.slot(slot).publicKey());
+    }
+
+    private static @Nullable ActualPeer entry(ActualNetwork network, int slot, DesiredPeer peer) {
         PublicKey key = peer.key(slot);
-        ActualPeer entry = key == null ? null : network.slot(slot).peers().get(key);
+        return key == null ? null : network.slot(slot).peers().get(key);
+    }
+
+    private static boolean hasPresharedKey(ActualNetwork network, int slot, DesiredPeer peer) {
+        ActualPeer entry = entry(network, slot, peer);
         return entry != null && !entry.presharedKey().isNone();
     }
 
@@ -208,8 +209,7 @@ class ReconcilerPropertyTest {
     }
 
     private static boolean isLive(ActualNetwork network, int slot, DesiredPeer peer, Prefix prefix, Instant now) {
-        PublicKey key = peer.key(slot);
-        ActualPeer entry = key == null ? null : network.slot(slot).peers().get(key);
+        ActualPeer entry = entry(network, slot, peer);
         return entry != null && entry.isLive(now) && entry.allowedIps().contains(prefix);
     }
 
@@ -248,10 +248,7 @@ class ReconcilerPropertyTest {
         }
     }
 
-    /**
-     * Asserts that a spare interface that is being removed remains only while a peer has a live session on it. All of
-     * its peers must be cluster members.
-     */
+    /** Asserts that an obsolete WireGuard interface remains only while a cluster member has a live session on it. */
     private static void assertSpareIsDraining(
             DesiredNetwork desired, ActualInterface slot, Instant now, String context) {
         assertTrue(slot.peers().values().stream().anyMatch(entry -> entry.isLive(now)), context);
@@ -263,7 +260,7 @@ class ReconcilerPropertyTest {
         }
     }
 
-    /** Desired and actual network state that changes randomly from step to step, driven by one seed. */
+    /** A seeded generator of random changes to a node's desired and actual WireGuard state. */
     private static final class RandomScenario {
         private final Random random;
         final FakeWireGuardBackend backend = new FakeWireGuardBackend();
@@ -279,13 +276,9 @@ class ReconcilerPropertyTest {
         }
 
         DesiredNetwork desired() {
-            return new DesiredNetwork(
-                    List.of(Address.parse("100.64.0." + address), Address.parse("fd77::" + address)),
-                    List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77::/48")),
-                    mtu,
-                    main,
-                    spare,
-                    List.copyOf(peers.values()));
+            List<Address> own = addresses("100.64.0." + address, "fd77::" + address);
+            List<Prefix> pools = prefixes("100.64.0.0/16", "fd77::/48");
+            return new DesiredNetwork(own, pools, mtu, main, spare, List.copyOf(peers.values()));
         }
 
         void mutate() {
@@ -316,9 +309,7 @@ class ReconcilerPropertyTest {
                     "n" + number,
                     new DesiredPeer(
                             "n" + number,
-                            Set.of(
-                                    Prefix.parse("100.64.1." + number + "/32"),
-                                    Prefix.parse("fd77::1:" + number + "/128")),
+                            Set.copyOf(prefixes("100.64.1." + number + "/32", "fd77::1:" + number + "/128")),
                             KEYS.get(key + random.nextInt(2)).privateKey().publicKey(),
                             hasSpare ? spareKey : null,
                             hasSpare ? random.nextInt(2) : 0,
@@ -333,9 +324,7 @@ class ReconcilerPropertyTest {
         /** Returns at random no PSK, one of two PSKs, or null for a PSK that is not yet known. */
         private @Nullable PresharedKey randomPsk() {
             int choice = random.nextInt(8);
-            byte[] bytes = new byte[PresharedKey.BYTES];
-            bytes[0] = (byte) Math.max(0, choice - 5);
-            return choice == 0 ? null : PresharedKey.of(bytes);
+            return choice == 0 ? null : testPsk(Math.max(0, choice - 5));
         }
 
         private @Nullable Endpoint randomEndpoint(int number) {

@@ -1,5 +1,6 @@
 package io.wgfabric.agent.wireguard;
 
+import static io.wgfabric.agent.TestFixtures.testPsk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -22,6 +23,7 @@ class ReconcilerTest {
     private static final Address V4 = Address.parse("100.64.0.1");
     private static final Prefix PEER_V4 = Prefix.parse("100.64.0.2/32");
     private static final Prefix PEER_V6 = Prefix.parse("fd77::2/128");
+    private static final Set<Prefix> PEER_IPS = Set.of(PEER_V4, PEER_V6);
     private static final Endpoint ENDPOINT_A = Endpoint.parse("192.0.2.2:51820");
     private static final Endpoint ENDPOINT_B = Endpoint.parse("198.51.100.2:4000");
     private static final InterfaceKey MAIN = key(1, 51820);
@@ -40,12 +42,11 @@ class ReconcilerTest {
     }
 
     private static DesiredPeer asInitiator(int slot, PublicKey main) {
-        return new DesiredPeer("b", Set.of(PEER_V4, PEER_V6), main, PEER_SPARE, slot, true, ENDPOINT_A, ENDPOINT_B, 25);
+        return new DesiredPeer("b", PEER_IPS, main, PEER_SPARE, slot, true, ENDPOINT_A, ENDPOINT_B, 25);
     }
 
     private static DesiredPeer asResponder(int slot) {
-        return new DesiredPeer(
-                "b", Set.of(PEER_V4, PEER_V6), PEER_MAIN, PEER_SPARE, slot, false, ENDPOINT_A, ENDPOINT_B, 25);
+        return new DesiredPeer("b", PEER_IPS, PEER_MAIN, PEER_SPARE, slot, false, ENDPOINT_A, ENDPOINT_B, 25);
     }
 
     private static DesiredNetwork network(InterfaceKey main, @Nullable InterfaceKey spare, DesiredPeer... peers) {
@@ -82,7 +83,7 @@ class ReconcilerTest {
         assertEquals(25, peer(0, PEER_MAIN).keepaliveSeconds());
         backend.tearDown();
         apply(network(MAIN, null, asResponder(0)));
-        assertEquals(new ActualPeer(Set.of(PEER_V4, PEER_V6), null, 0, null, 0, 0), peer(0, PEER_MAIN));
+        assertEquals(new ActualPeer(PEER_IPS, null, 0, null, 0, 0), peer(0, PEER_MAIN));
     }
 
     @Test
@@ -101,7 +102,7 @@ class ReconcilerTest {
     @Test
     void addsNewPeerKeyBeforeRemovingOld() {
         apply(network(MAIN, null, asInitiator(0, PEER_MAIN)));
-        PeerConfig added = new PeerConfig(PEER_NEXT, Set.of(PEER_V4, PEER_V6), ENDPOINT_A, 25);
+        PeerConfig added = new PeerConfig(PEER_NEXT, PEER_IPS, ENDPOINT_A, 25);
         assertEquals(
                 List.of(new NetworkChange.AddPeer(0, added), new NetworkChange.RemovePeer(0, PEER_MAIN)),
                 apply(network(MAIN, null, asInitiator(0, PEER_NEXT))).changes());
@@ -109,7 +110,7 @@ class ReconcilerTest {
 
     @Test
     void movesPrefixBetweenPeersWithoutReplacingAllowedIps() {
-        DesiredPeer both = new DesiredPeer("b", Set.of(PEER_V4, PEER_V6), PEER_MAIN, null, 0, false, null, null, 0);
+        DesiredPeer both = new DesiredPeer("b", PEER_IPS, PEER_MAIN, null, 0, false, null, null, 0);
         DesiredPeer none = new DesiredPeer("c", Set.of(), PEER_NEXT, null, 0, false, null, null, 0);
         DesiredPeer less = new DesiredPeer("b", Set.of(PEER_V4), PEER_MAIN, null, 0, false, null, null, 0);
         DesiredPeer more = new DesiredPeer("c", Set.of(PEER_V6), PEER_NEXT, null, 0, false, null, null, 0);
@@ -146,7 +147,7 @@ class ReconcilerTest {
         apply(network(MAIN, SPARE, asResponder(0)));
         backend.handshake(0, PEER_MAIN, LONG_AGO);
         apply(network(MAIN, SPARE, asResponder(1)));
-        assertEquals(Set.of(PEER_V4, PEER_V6), backend.read().spare().routes().keySet());
+        assertEquals(PEER_IPS, backend.read().spare().routes().keySet());
     }
 
     @Test
@@ -170,7 +171,7 @@ class ReconcilerTest {
     void newPrivateKeyResetsPeersInSameChange() {
         moveToSpare();
         ReconcilePlan plan = apply(network(NEXT_MAIN, SPARE, asInitiator(1, PEER_MAIN)));
-        PeerConfig recreated = new PeerConfig(PEER_MAIN, Set.of(PEER_V4, PEER_V6), ENDPOINT_A, 0);
+        PeerConfig recreated = new PeerConfig(PEER_MAIN, PEER_IPS, ENDPOINT_A, 0);
         assertEquals(
                 List.of(new NetworkChange.SetPrivateKey(0, NEXT_MAIN.privateKey(), 51820, List.of(recreated))),
                 plan.changes());
@@ -209,8 +210,7 @@ class ReconcilerTest {
     void keepsSpareInterfaceUntilUnused() {
         moveToSpare();
         backend.handshake(0, PEER_MAIN, LONG_AGO);
-        DesiredPeer onMain =
-                new DesiredPeer("b", Set.of(PEER_V4, PEER_V6), PEER_MAIN, null, 0, true, ENDPOINT_A, null, 25);
+        DesiredPeer onMain = new DesiredPeer("b", PEER_IPS, PEER_MAIN, null, 0, true, ENDPOINT_A, null, 25);
         DesiredNetwork withoutSpare = network(MAIN, null, onMain);
         apply(withoutSpare);
         assertEquals(new ReconcilePlan(List.of(), Set.of("b")), apply(withoutSpare));
@@ -262,25 +262,9 @@ class ReconcilerTest {
         assertTrue(apply(network(MAIN, SPARE, asInitiator(1, PEER_MAIN))).isConverged());
     }
 
-    private static PresharedKey psk(int value) {
-        byte[] bytes = new byte[PresharedKey.BYTES];
-        bytes[0] = (byte) value;
-        return PresharedKey.of(bytes);
-    }
-
     private static DesiredPeer withPsks(int slot, @Nullable PresharedKey main, @Nullable PresharedKey spare) {
         return new DesiredPeer(
-                "b",
-                Set.of(PEER_V4, PEER_V6),
-                PEER_MAIN,
-                PEER_SPARE,
-                slot,
-                true,
-                ENDPOINT_A,
-                ENDPOINT_B,
-                25,
-                main,
-                spare);
+                "b", PEER_IPS, PEER_MAIN, PEER_SPARE, slot, true, ENDPOINT_A, ENDPOINT_B, 25, main, spare);
     }
 
     @Test
@@ -290,22 +274,22 @@ class ReconcilerTest {
         assertTrue(backend.read().main().peers().isEmpty());
         plan = apply(network(MAIN, null, withPsks(0, null, PresharedKey.NONE)));
         assertEquals(new ReconcilePlan(List.of(), Set.of("b")), plan);
-        apply(network(MAIN, null, withPsks(0, psk(1), PresharedKey.NONE)));
-        assertEquals(psk(1), peer(0, PEER_MAIN).presharedKey());
-        assertTrue(apply(network(MAIN, null, withPsks(0, psk(1), PresharedKey.NONE)))
+        apply(network(MAIN, null, withPsks(0, testPsk(1), PresharedKey.NONE)));
+        assertEquals(testPsk(1), peer(0, PEER_MAIN).presharedKey());
+        assertTrue(apply(network(MAIN, null, withPsks(0, testPsk(1), PresharedKey.NONE)))
                 .isConverged());
     }
 
     @Test
     void pskChangeUpdatesOnlyPsk() {
-        apply(network(MAIN, null, withPsks(0, psk(1), PresharedKey.NONE)));
+        apply(network(MAIN, null, withPsks(0, testPsk(1), PresharedKey.NONE)));
         backend.handshake(0, PEER_MAIN, RECENTLY);
-        ReconcilePlan plan = apply(network(MAIN, null, withPsks(0, psk(2), PresharedKey.NONE)));
-        assertEquals(List.of(new NetworkChange.SetPresharedKey(0, PEER_MAIN, psk(2))), plan.changes());
+        ReconcilePlan plan = apply(network(MAIN, null, withPsks(0, testPsk(2), PresharedKey.NONE)));
+        assertEquals(List.of(new NetworkChange.SetPresharedKey(0, PEER_MAIN, testPsk(2))), plan.changes());
         assertEquals(RECENTLY, peer(0, PEER_MAIN).lastHandshake());
         backend.apply(List.of(new NetworkChange.SetPresharedKey(0, PEER_MAIN, PresharedKey.NONE)));
-        plan = apply(network(MAIN, null, withPsks(0, psk(2), PresharedKey.NONE)));
-        assertEquals(List.of(new NetworkChange.SetPresharedKey(0, PEER_MAIN, psk(2))), plan.changes());
+        plan = apply(network(MAIN, null, withPsks(0, testPsk(2), PresharedKey.NONE)));
+        assertEquals(List.of(new NetworkChange.SetPresharedKey(0, PEER_MAIN, testPsk(2))), plan.changes());
     }
 
     @Test
@@ -316,29 +300,26 @@ class ReconcilerTest {
         assertEquals(Set.of("b"), plan.pendingPeers());
         assertTrue(backend.read().spare().peers().isEmpty());
         assertTrue(backend.read().spare().routes().isEmpty());
-        apply(network(MAIN, SPARE, withPsks(1, PresharedKey.NONE, psk(1))));
-        assertEquals(psk(1), peer(1, PEER_SPARE).presharedKey());
+        apply(network(MAIN, SPARE, withPsks(1, PresharedKey.NONE, testPsk(1))));
+        assertEquals(testPsk(1), peer(1, PEER_SPARE).presharedKey());
         backend.handshake(1, PEER_SPARE, RECENTLY);
-        apply(network(MAIN, SPARE, withPsks(1, PresharedKey.NONE, psk(1))));
+        apply(network(MAIN, SPARE, withPsks(1, PresharedKey.NONE, testPsk(1))));
         assertEquals(2, backend.read().spare().routes().size());
     }
 
     @Test
     void keyChangeKeepsOnlyPeersWithKnownPsk() {
-        apply(network(MAIN, null, withPsks(0, psk(1), PresharedKey.NONE)));
-        apply(network(NEXT_MAIN, null, withPsks(0, psk(2), PresharedKey.NONE)));
-        assertEquals(psk(2), peer(0, PEER_MAIN).presharedKey());
+        apply(network(MAIN, null, withPsks(0, testPsk(1), PresharedKey.NONE)));
+        apply(network(NEXT_MAIN, null, withPsks(0, testPsk(2), PresharedKey.NONE)));
+        assertEquals(testPsk(2), peer(0, PEER_MAIN).presharedKey());
         apply(network(MAIN, null, withPsks(0, null, PresharedKey.NONE)));
         assertTrue(backend.read().main().peers().isEmpty());
     }
 
-    /**
-     * Verifies that a peer whose PSK is unknown is kept only if WireGuard already has a PSK for that peer. Simulates a
-     * node that has lost its local store and cannot reach a manager.
-     */
+    /** Simulates a node that has lost its stored PSKs and cannot reach a manager. */
     @Test
     void keepsPeerWithUnknownPskOnlyIfEntryHasOne() {
-        apply(network(MAIN, null, withPsks(0, psk(1), PresharedKey.NONE)));
+        apply(network(MAIN, null, withPsks(0, testPsk(1), PresharedKey.NONE)));
         backend.handshake(0, PEER_MAIN, RECENTLY);
         assertEquals(
                 new ReconcilePlan(List.of(), Set.of()),

@@ -154,7 +154,6 @@ class PolicyEvaluatorTest {
                 next.impactComparedTo(policy(rule("tag:web", "tag:db", "tcp/5432"))));
     }
 
-    /** For random policies, each node's compiled filter allows exactly the flows that the rules allow. */
     @Test
     void compiledFiltersAgreeWithPolicyRules() {
         Random random = new Random(30);
@@ -186,30 +185,22 @@ class PolicyEvaluatorTest {
                     for (FlowEndpoint to : NODES) {
                         boolean allowed =
                                 evaluator.firstMatchingRule(from, to, range).isPresent();
-                        assertEquals(
-                                allowed,
-                                filterAllows(compiler.compile(to, List.of()), from, null, range),
-                                () -> rules + port);
+                        List<FilterRule> filter = compiler.compile(to, List.of());
+                        assertEquals(allowed, filterAllows(filter, from, null, range), () -> rules + port);
                     }
                     for (FlowEndpoint to : outside) {
                         boolean allowed =
                                 evaluator.firstMatchingRule(from, to, range).isPresent();
                         Address address = to.prefixes().get(0).address();
-                        assertEquals(
-                                allowed,
-                                filterAllows(compiler.compile(MANAGER, subnetRoutes), from, address, range),
-                                () -> rules + port);
+                        List<FilterRule> filter = compiler.compile(MANAGER, subnetRoutes);
+                        assertEquals(allowed, filterAllows(filter, from, address, range), () -> rules + port);
                     }
                 }
             }
         }
     }
 
-    /**
-     * Returns whether a packet filter allows a flow.
-     *
-     * @param to an address in a subnet routed through the node; null for the node itself
-     */
+    /** Returns whether a packet filter allows a flow to the node itself ({@code to} is null) or to a routed address. */
     private static boolean filterAllows(
             List<FilterRule> filter, FlowEndpoint from, @Nullable Address to, PortRange ports) {
         Address source = from.prefixes().get(0).address();

@@ -78,7 +78,6 @@ class BackupTest {
         assertNotEquals(sealer.fingerprint(), other.fingerprint());
     }
 
-    /** Verifies that a backup is rejected if any bit of its header or payload is flipped. */
     @Test
     void rejectsAnyModifiedByte() {
         for (int offset = 0; offset < file.length; offset += offset < 400 ? 1 : 97) {

@@ -41,11 +41,16 @@ import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.crypto.CaCertificate;
 import io.wgfabric.core.netmap.Netmap;
+import io.wgfabric.core.netmap.Netmap.Member;
 import io.wgfabric.core.netmap.NetmapDelta;
 import io.wgfabric.core.netmap.NetmapWithDigest;
 import io.wgfabric.core.state.CommandRegistry;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
+import io.wgfabric.core.state.InternalCommand.CreateToken;
+import io.wgfabric.core.state.InternalCommand.JoinNode;
+import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
+import io.wgfabric.core.state.InternalCommand.SetGateways;
 import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import java.time.Duration;
@@ -55,6 +60,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +74,9 @@ public final class GoldenFileFixtures {
     public static final Instant LATER = Instant.parse("2026-01-02T04:04:05Z");
     public static final NodeId NODE = NodeId.of(0x0123_4567_89ab_cdefL);
     public static final TokenId TOKEN = TokenId.of(0x1122_3344_5566_7788L);
+    private static final ClusterId CLUSTER = ClusterId.of(3);
+    private static final Revision REVISION = new Revision(42);
+    private static final List<Prefix> POOLS = List.of(Prefix.parse("10.80.0.0/16"));
     public static final IdentityProvider PROVIDER = new IdentityProvider(
             "https://id.example.net/realms/staff",
             "fabric",
@@ -152,50 +161,26 @@ public final class GoldenFileFixtures {
                         secrets,
                         publicKeys,
                         OPERATOR));
+        TreeSet<String> tags = new TreeSet<>(List.of("blue", "edge"));
+        Address address = Address.parse("10.80.0.9");
+        Duration hour = Duration.ofHours(1);
         commands.put(
                 "create-token-1",
-                new InternalCommand.CreateToken(
-                        TOKEN,
-                        Role.PEER,
-                        TIME,
-                        Duration.ofMinutes(90),
-                        5,
-                        new TreeSet<>(List.of("blue", "edge")),
-                        Address.parse("10.80.0.9"),
-                        true));
+                new CreateToken(TOKEN, Role.PEER, TIME, Duration.ofMinutes(90), 5, tags, address, true));
         commands.put(
-                "create-token-1-nulls",
-                new InternalCommand.CreateToken(
-                        TOKEN, Role.MGMT, null, Duration.ofHours(1), 0, new TreeSet<>(), null, false));
+                "create-token-1-nulls", new CreateToken(TOKEN, Role.MGMT, null, hour, 0, new TreeSet<>(), null, false));
+        Duration grace = Duration.ofMinutes(20);
         commands.put(
                 "create-token-1-approval",
-                new InternalCommand.CreateToken(
-                        TOKEN,
-                        Role.PEER,
-                        null,
-                        Duration.ofHours(1),
-                        0,
-                        new TreeSet<>(),
-                        null,
-                        true,
-                        true,
-                        Duration.ofMinutes(20)));
+                new CreateToken(TOKEN, Role.PEER, null, hour, 0, new TreeSet<>(), null, true, true, grace));
         commands.put("revoke-token-1", new Command.RevokeToken(TOKEN, true));
-        commands.put(
-                "join-node-1",
-                new InternalCommand.JoinNode(TOKEN, NODE, Role.MGMT, new NodeName("m1"), KEYS, ENDPOINTS, SERVICES));
-        commands.put(
-                "join-node-1-level",
-                new InternalCommand.JoinNode(
-                        TOKEN, NODE, Role.MGMT, new NodeName("m1"), KEYS, ENDPOINTS, LEVEL_SERVICES));
-        commands.put(
-                "join-node-1-key",
-                new InternalCommand.JoinNode(
-                        TOKEN, NODE, Role.MGMT, new NodeName("m1"), KEYS, ENDPOINTS, KEY_SERVICES));
+        NodeName m1 = new NodeName("m1");
+        commands.put("join-node-1", new JoinNode(TOKEN, NODE, Role.MGMT, m1, KEYS, ENDPOINTS, SERVICES));
+        commands.put("join-node-1-level", new JoinNode(TOKEN, NODE, Role.MGMT, m1, KEYS, ENDPOINTS, LEVEL_SERVICES));
+        commands.put("join-node-1-key", new JoinNode(TOKEN, NODE, Role.MGMT, m1, KEYS, ENDPOINTS, KEY_SERVICES));
         commands.put("update-node-1-key", new InternalCommand.UpdateNode(NODE, ENDPOINTS, KEY_SERVICES));
         commands.put("update-node-1-level", new InternalCommand.UpdateNode(NODE, ENDPOINTS, LEVEL_SERVICES));
-        commands.put(
-                "join-node-1-nulls", new InternalCommand.JoinNode(null, NODE, Role.PEER, null, KEYS, ENDPOINTS, null));
+        commands.put("join-node-1-nulls", new JoinNode(null, NODE, Role.PEER, null, KEYS, ENDPOINTS, null));
         commands.put("update-node-1", new InternalCommand.UpdateNode(NODE, ENDPOINTS, SERVICES));
         commands.put("update-node-1-nulls", new InternalCommand.UpdateNode(NODE, ENDPOINTS, null));
         commands.put("update-node-1-reflexive", new InternalCommand.UpdateNode(NODE, REFLEXIVE, null));
@@ -221,10 +206,10 @@ public final class GoldenFileFixtures {
         commands.put("create-operator-1", new Command.CreateOperator(OPERATOR));
         commands.put(
                 "rotate-signing-key-1",
-                new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, 2, 1, bytes(60, 0x68), bytes(44, 0x69)));
+                new RotateSigningKey(SigningKeyType.TOKEN, 2, 1, bytes(60, 0x68), bytes(44, 0x69)));
         commands.put(
                 "rotate-signing-key-1-authority",
-                new InternalCommand.RotateSigningKey(
+                new RotateSigningKey(
                         SigningKeyType.AUTHORITY,
                         2,
                         1,
@@ -273,34 +258,15 @@ public final class GoldenFileFixtures {
 
         commands.put("approve-routes-1-same-site", new Command.ApproveRoutes(device.id(), List.of(site), true));
         commands.put("use-router-1", new InternalCommand.UseRouter(device.id(), site));
+        List<Prefix> pools = List.of(Prefix.parse("10.8.0.0/24"));
         commands.put(
                 "set-gateways-1",
-                new InternalCommand.SetGateways(
-                        GATEWAYS,
-                        List.of(NodeId.of(1)),
-                        1,
-                        sealedKey,
-                        List.of(Prefix.parse("10.8.0.0/24")),
-                        List.of(device)));
+                new SetGateways(GATEWAYS, List.of(NodeId.of(1)), 1, sealedKey, pools, List.of(device)));
         commands.put("add-device-1", new InternalCommand.AddDevice(TokenId.of(1), device, 1));
-        commands.put(
-                "set-gateways-1-nulls",
-                new InternalCommand.SetGateways(GATEWAYS, List.of(), 1, null, List.of(), List.of()));
-        commands.put(
-                "add-device-1-nulls",
-                new InternalCommand.AddDevice(
-                        null,
-                        new DeviceSpec(
-                                device.id(),
-                                device.name(),
-                                device.key(),
-                                List.of(),
-                                new TreeSet<>(),
-                                List.of(),
-                                false,
-                                null,
-                                null),
-                        1));
+        commands.put("set-gateways-1-nulls", new SetGateways(GATEWAYS, List.of(), 1, null, List.of(), List.of()));
+        DeviceSpec minimal = new DeviceSpec(
+                device.id(), device.name(), device.key(), List.of(), new TreeSet<>(), List.of(), false, null, null);
+        commands.put("add-device-1-nulls", new InternalCommand.AddDevice(null, minimal, 1));
         commands.put("set-identity-provider-1", new Command.SetIdentityProvider(PROVIDER));
         commands.put("set-identity-provider-1-none", new Command.SetIdentityProvider(null));
         commands.put("add-tenant-1", new InternalCommand.AddTenant("tenant:acme"));
@@ -310,7 +276,7 @@ public final class GoldenFileFixtures {
         return commands;
     }
 
-    /** Wraps a command in an envelope, as stored in the log. */
+    /** Wraps a command with its time, actor and request ID, as stored in the Raft log. */
     static CommandEnvelope envelope(Command command) {
         return new CommandEnvelope(
                 TIME,
@@ -320,10 +286,7 @@ public final class GoldenFileFixtures {
                 CommandRegistry.requiredFeatureLevel(command) < FeatureLevels.CLUSTER_TIME ? null : LATER);
     }
 
-    /**
-     * Returns a command envelope that records which manager proposed the command. Envelopes are stored in this format
-     * from feature level 4 on.
-     */
+    /** Returns a Raft log entry that names the manager that proposed the command, as from feature level 4 on. */
     static CommandEnvelope envelopeWithProposer() {
         return envelope(new Command.SetTime()).proposedBy(NODE.text());
     }
@@ -374,19 +337,15 @@ public final class GoldenFileFixtures {
         netmaps.put("netmap-1-authorities", netmapWithTwoCas());
         netmaps.put("netmap-1-hubs", hubNetmap(null));
         netmaps.put("netmap-1-rules", policyNetmap(null));
+        FilterRule toNode = new FilterRule(List.of(Prefix.parse("10.80.0.2/32")), null, null);
+        FilterRule toInternet = new FilterRule(
+                List.of(Prefix.parse("10.80.0.0/16")),
+                List.of(Prefix.parse("0.0.0.0/0")),
+                List.of(PortRange.parse("tcp/443")));
         netmaps.put(
-                "netmap-1-filter",
-                policyNetmap(new Netmap.SpokeConfig(
-                        NODE,
-                        List.of(),
-                        List.of(
-                                new FilterRule(List.of(Prefix.parse("10.80.0.2/32")), null, null),
-                                new FilterRule(
-                                        List.of(Prefix.parse("10.80.0.0/16")),
-                                        List.of(Prefix.parse("0.0.0.0/0")),
-                                        List.of(PortRange.parse("tcp/443")))))));
+                "netmap-1-filter", policyNetmap(new Netmap.SpokeConfig(NODE, List.of(), List.of(toNode, toInternet))));
         netmaps.put("netmap-1-spoke", hubNetmap(new Netmap.SpokeConfig(NODE, List.of(Prefix.parse("192.168.9.0/24")))));
-        Netmap.Member device = new Netmap.Member(
+        Member device = new Member(
                 NodeId.of(9),
                 new NodeName("phone"),
                 Role.DEVICE,
@@ -403,11 +362,11 @@ public final class GoldenFileFixtures {
         netmaps.put(
                 "netmap-1-devices",
                 new Netmap(
-                        netmap().cluster(),
+                        CLUSTER,
                         1,
-                        new Revision(42),
+                        REVISION,
                         1420,
-                        netmap().pools(),
+                        POOLS,
                         List.of(device),
                         null,
                         null,
@@ -421,8 +380,8 @@ public final class GoldenFileFixtures {
 
     static Map<String, NetmapDelta> deltas() {
         Netmap base = netmap();
-        Netmap.Member manager = base.members().get(0);
-        Netmap.Member peer = base.members().get(1);
+        Member manager = base.members().get(0);
+        Member peer = base.members().get(1);
         NetmapWithDigest older = NetmapWithDigest.of(netmapAt(42, List.of(peer, manager), null));
         Map<String, NetmapDelta> deltas = new TreeMap<>();
         deltas.put(
@@ -436,141 +395,57 @@ public final class GoldenFileFixtures {
     }
 
     /** Returns a variant of {@link #netmap} at another revision. Members must be sorted by ID, as in real netmaps. */
-    private static Netmap netmapAt(long revision, List<Netmap.Member> members, @Nullable Topology topology) {
-        Netmap base = netmap();
-        return new Netmap(
-                base.cluster(),
-                base.epoch(),
-                new Revision(revision),
-                base.mtu(),
-                base.pools(),
-                members,
-                null,
-                null,
-                topology,
-                null);
+    private static Netmap netmapAt(long revision, List<Member> members, @Nullable Topology topology) {
+        return new Netmap(CLUSTER, 2, new Revision(revision), 1420, POOLS, members, null, null, topology, null);
     }
 
-    /** Returns a netmap after a rotation of the netmap signing key. */
     private static Netmap netmapAfterSignerRotation() {
-        Netmap base = netmap();
-        return new Netmap(
-                base.cluster(),
-                base.epoch(),
-                base.revision(),
-                base.mtu(),
-                base.pools(),
-                base.members(),
-                2,
-                null,
-                null,
-                null);
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, netmap().members(), 2, null, null, null);
     }
 
-    /** Returns a netmap during a CA rotation. */
     private static Netmap netmapWithTwoCas() {
-        Netmap base = netmap();
-        return new Netmap(
-                base.cluster(),
-                base.epoch(),
-                base.revision(),
-                base.mtu(),
-                base.pools(),
-                base.members(),
-                null,
-                List.of(
-                        new CaCertificate(2, bytes(60, 0x6a), bytes(60, 0x6b)),
-                        new CaCertificate(1, bytes(60, 0x6c), null)),
-                null,
-                null);
+        List<CaCertificate> cas = List.of(
+                new CaCertificate(2, bytes(60, 0x6a), bytes(60, 0x6b)), new CaCertificate(1, bytes(60, 0x6c), null));
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, netmap().members(), null, cas, null, null);
     }
 
     /** Returns a netmap with an access policy and a tagged node, optionally for one spoke. */
     private static Netmap policyNetmap(Netmap.@Nullable SpokeConfig spoke) {
-        Netmap base = netmap();
-        return new Netmap(
-                base.cluster(),
-                base.epoch(),
-                base.revision(),
-                base.mtu(),
-                base.pools(),
-                List.of(new Netmap.Member(
-                        NODE,
-                        new NodeName("p7"),
-                        Role.PEER,
-                        List.of(Address.parse("10.80.0.7")),
-                        KEYS,
-                        ENDPOINTS,
-                        TIME,
-                        null,
-                        null,
-                        null,
-                        null,
-                        new TreeSet<>(List.of("web")),
-                        null)),
-                null,
-                null,
-                spoke == null ? null : Topology.HUB,
-                spoke,
-                spoke == null ? POLICY.expandedRules() : null,
-                spoke == null ? DNS : null,
-                null);
+        List<Member> members = List.of(peer(null, null, new TreeSet<>(List.of("web"))));
+        if (spoke != null) {
+            return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, null, null, Topology.HUB, spoke);
+        }
+        List<AccessRule> rules = POLICY.expandedRules();
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, members, null, null, null, null, rules, DNS, null);
     }
 
     /** Returns a hub-and-spoke netmap with subnet routes, optionally for one spoke. */
     private static Netmap hubNetmap(Netmap.@Nullable SpokeConfig spoke) {
-        Netmap base = netmap();
-        return new Netmap(
-                base.cluster(),
-                base.epoch(),
-                base.revision(),
-                base.mtu(),
-                base.pools(),
-                List.of(new Netmap.Member(
-                        NODE,
-                        new NodeName("p7"),
-                        Role.PEER,
-                        List.of(Address.parse("10.80.0.7")),
-                        KEYS,
-                        ENDPOINTS,
-                        TIME,
-                        null,
-                        null,
-                        true,
-                        List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0")))),
-                null,
-                null,
-                Topology.HUB,
-                spoke);
+        Member hub = peer(true, List.of(Prefix.parse("192.168.7.0/24"), Prefix.parse("0.0.0.0/0")), null);
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, List.of(hub), null, null, Topology.HUB, spoke);
+    }
+
+    private static Member peer(@Nullable Boolean hub, @Nullable List<Prefix> routes, @Nullable SortedSet<String> tags) {
+        NodeName name = new NodeName("p7");
+        List<Address> addresses = List.of(Address.parse("10.80.0.7"));
+        return new Member(NODE, name, Role.PEER, addresses, KEYS, ENDPOINTS, TIME, null, null, hub, routes, tags, null);
     }
 
     private static Netmap netmap() {
-        return new Netmap(
-                ClusterId.of(3),
-                2,
-                new Revision(42),
-                1420,
-                List.of(Prefix.parse("10.80.0.0/16")),
-                List.of(
-                        new Netmap.Member(
-                                NODE,
-                                new NodeName("m1"),
-                                Role.MGMT,
-                                List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1")),
-                                KEYS,
-                                ENDPOINTS,
-                                TIME,
-                                "m1.example.net:7443",
-                                new KeyRotation(KeyRotation.Phase.MOVE_OUT, TIME, new Revision(40))),
-                        new Netmap.Member(
-                                NodeId.of(9),
-                                new NodeName("p1"),
-                                Role.PEER,
-                                List.of(Address.parse("10.80.0.2")),
-                                new NodeKeys(key(4), key(5)),
-                                new NodeEndpoints(List.of(), 51820, 51821),
-                                LATER,
-                                null,
-                                null)));
+        List<Address> addresses = List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1"));
+        KeyRotation rotation = new KeyRotation(KeyRotation.Phase.MOVE_OUT, TIME, new Revision(40));
+        Member manager = new Member(
+                NODE, new NodeName("m1"), Role.MGMT, addresses, KEYS, ENDPOINTS, TIME, "m1.example.net:7443", rotation);
+        Member peer = new Member(
+                NodeId.of(9),
+                new NodeName("p1"),
+                Role.PEER,
+                List.of(Address.parse("10.80.0.2")),
+                new NodeKeys(key(4), key(5)),
+                new NodeEndpoints(List.of(), 51820, 51821),
+                LATER,
+                null,
+                null);
+        return new Netmap(CLUSTER, 2, REVISION, 1420, POOLS, List.of(manager, peer));
     }
 }

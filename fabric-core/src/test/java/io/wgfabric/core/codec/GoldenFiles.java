@@ -23,7 +23,6 @@ final class GoldenFiles {
 
     private GoldenFiles() {}
 
-    /** Asserts that the actual bytes match the golden file. */
     static void check(String name, byte[] actual) {
         assertEquals(
                 load(name, actual),
@@ -31,7 +30,7 @@ final class GoldenFiles {
                 "encoding of " + name + " differs from its golden file");
     }
 
-    /** Returns the contents of a golden file. */
+    /** Returns the contents of a golden file; {@code actual} is used only to create a missing one. */
     static byte[] read(String name, byte[] actual) {
         return load(name, actual).getBytes(StandardCharsets.UTF_8);
     }
@@ -55,7 +54,6 @@ final class GoldenFiles {
         }
     }
 
-    /** Returns the names of the golden files in a directory. */
     static SortedSet<String> names(String directory) {
         TreeSet<String> names = new TreeSet<>();
         try (Stream<Path> files = Files.list(ROOT.resolve(directory))) {

@@ -25,6 +25,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -35,9 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Tests that log, snapshot and wire formats remain readable and are still encoded byte for byte as in the golden files.
- */
+/** Tests that the log, snapshot and wire formats still decode and encode byte for byte as in the golden files. */
 class GoldenFormatTest {
 
     static Stream<String> commandNames() {
@@ -137,17 +136,13 @@ class GoldenFormatTest {
         }
     }
 
-    /**
-     * Verifies that the fingerprint (hash) of a command does not change between software versions. Snapshots store
-     * fingerprints, which a later version needs to recognize a retry.
-     */
+    /** Snapshots store a hash of each recent command, which a later version needs to recognize a retry. */
     @Test
     void commandFingerprintIsStable() {
+        CommandEnvelope envelope = GoldenFileFixtures.envelope(value(GoldenFileFixtures.commands(), "revoke-token-1"));
         assertEquals(
                 "674be5894f238083353e145e7640dacf9c6f7f9f6a3756ff1d94837cc9ae68ca",
-                StateCodec.fingerprint(
-                                GoldenFileFixtures.envelope(value(GoldenFileFixtures.commands(), "revoke-token-1")))
-                        .hex());
+                StateCodec.fingerprint(envelope).hex());
     }
 
     @Test
@@ -207,10 +202,7 @@ class GoldenFormatTest {
         assertEquals(List.of(), coverage.missing());
     }
 
-    /**
-     * Verifies that no command rejection reason has been renamed or removed. Enum constants are serialized by name, so
-     * either would make existing logs unreadable.
-     */
+    /** Rejection reasons are serialized by name, so renaming or removing one would make existing logs unreadable. */
     @Test
     void rejectionReasonNamesAreStable() {
         byte[] encoded = Json.mapper()
@@ -224,11 +216,7 @@ class GoldenFormatTest {
     }
 
     private static <T> T value(Map<String, T> values, String name) {
-        T value = values.get(name);
-        if (value == null) {
-            throw new AssertionError("no golden value named " + name);
-        }
-        return value;
+        return Objects.requireNonNull(values.get(name), "no golden value named " + name);
     }
 
     private static Set<String> minus(Set<String> all, Set<String> excluded) {

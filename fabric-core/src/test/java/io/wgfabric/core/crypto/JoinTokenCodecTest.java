@@ -41,10 +41,9 @@ class JoinTokenCodecTest {
             List.of("192.0.2.1:7443", "[2001:db8::1]:7443"),
             List.of(Prefix.parse("10.80.0.0/16"), Prefix.parse("fd00:80::/64")));
 
-    private static Reason rejectionReason(JoinTokenCodec.Verification verification) {
-        return assertInstanceOf(JoinTokenCodec.Verification.Invalid.class, verification)
-                .rejection()
-                .reason();
+    private void assertRejected(Reason reason, String text) {
+        var invalid = assertInstanceOf(JoinTokenCodec.Verification.Invalid.class, tokens.verify(text), text);
+        assertEquals(reason, invalid.rejection().reason(), text);
     }
 
     @Test
@@ -63,7 +62,7 @@ class JoinTokenCodecTest {
                 text.substring(0, text.length() - 3) + (last == 'A' ? 'B' : 'A') + text.substring(text.length() - 2);
 
         assertSame(first, tokens.verify(text));
-        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(altered)));
+        assertRejected(Reason.TOKEN_MALFORMED, altered);
     }
 
     @Test
@@ -72,14 +71,14 @@ class JoinTokenCodecTest {
         JoinTokenCodec foreign = new JoinTokenCodec(ClusterId.of(8), otherKeys.getPrivate(), otherKeys.getPublic());
         JoinToken foreignToken = new JoinToken(
                 ClusterId.of(8), token.id(), token.role(), NOW, token.expires(), token.pin(), token.managers());
-        assertEquals(Reason.TOKEN_WRONG_CLUSTER, rejectionReason(tokens.verify(foreign.sign(foreignToken))));
+        assertRejected(Reason.TOKEN_WRONG_CLUSTER, foreign.sign(foreignToken));
     }
 
     @Test
     void rejectsTokenSignedByOtherKey() {
         KeyPair otherKeys = KeyPairs.generateEd25519();
         String forged = new JoinTokenCodec(CLUSTER, otherKeys.getPrivate(), otherKeys.getPublic()).sign(token);
-        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(forged)));
+        assertRejected(Reason.TOKEN_MALFORMED, forged);
     }
 
     @Test
@@ -88,17 +87,17 @@ class JoinTokenCodecTest {
                 .withoutPadding()
                 .encodeToString("{\"alg\":\"none\",\"typ\":\"wgfabric-join+jwt\"}".getBytes(StandardCharsets.UTF_8));
         String payload = tokens.sign(token).split("\\.", -1)[1];
-        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(header + "." + payload + ".")));
+        assertRejected(Reason.TOKEN_MALFORMED, header + "." + payload + ".");
     }
 
     @Test
     void rejectsOtherAlgorithms() throws JoseException {
         JsonWebSignature hmac = jws(AlgorithmIdentifiers.HMAC_SHA256);
         hmac.setKey(new HmacKey(keys.getPublic().getEncoded()));
-        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(hmac.getCompactSerialization())));
+        assertRejected(Reason.TOKEN_MALFORMED, hmac.getCompactSerialization());
         JsonWebSignature rsa = jws(AlgorithmIdentifiers.RSA_USING_SHA256);
         rsa.setKey(RsaJwkGenerator.generateJwk(2048).getPrivateKey());
-        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(rsa.getCompactSerialization())));
+        assertRejected(Reason.TOKEN_MALFORMED, rsa.getCompactSerialization());
     }
 
     private JsonWebSignature jws(String algorithm) {
@@ -114,11 +113,11 @@ class JoinTokenCodecTest {
         JsonWebSignature wrongType = jws(AlgorithmIdentifiers.EDDSA);
         wrongType.setHeader("typ", "JWT");
         wrongType.setKey(keys.getPrivate());
-        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(wrongType.getCompactSerialization())));
+        assertRejected(Reason.TOKEN_MALFORMED, wrongType.getCompactSerialization());
         JsonWebSignature wrongAudience = jws(AlgorithmIdentifiers.EDDSA);
         wrongAudience.setPayload(token.claims().toJson().replace("wgfabric-join", "elsewhere"));
         wrongAudience.setKey(keys.getPrivate());
-        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(wrongAudience.getCompactSerialization())));
+        assertRejected(Reason.TOKEN_MALFORMED, wrongAudience.getCompactSerialization());
     }
 
     @Test
@@ -143,7 +142,7 @@ class JoinTokenCodecTest {
         assertThrows(CryptoException.class, () -> JoinToken.parseUnverified("hello"));
         assertThrows(CryptoException.class, () -> JoinToken.parseUnverified(""));
         assertThrows(CryptoException.class, () -> JoinToken.parseUnverified("a".repeat(JoinToken.MAX_LENGTH + 1)));
-        assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify("a.b.c")));
+        assertRejected(Reason.TOKEN_MALFORMED, "a.b.c");
     }
 
     private String signed(String header, String payload) throws JoseException {
@@ -158,15 +157,13 @@ class JoinTokenCodecTest {
         return jws.getCompactSerialization();
     }
 
-    /** Verifies that a correctly signed join token is rejected if a required claim is missing. */
     @Test
     void rejectsMissingClaim() throws JoseException {
         String validClaims = token.claims().toJson();
         for (String claim : List.of("iss", "aud", "jti", "nbf", "exp", "role", "pin", "mgr")) {
             JwtClaims claims = token.claims();
             claims.unsetClaim(claim);
-            JoinTokenCodec.Verification verification = tokens.verify(signed("", claims.toJson()));
-            assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(verification), claim);
+            assertRejected(Reason.TOKEN_MALFORMED, signed("", claims.toJson()));
         }
         assertInstanceOf(JoinTokenCodec.Verification.Valid.class, tokens.verify(signed("", validClaims)));
     }
@@ -182,15 +179,13 @@ class JoinTokenCodecTest {
                 validClaims + "x",
                 "[" + validClaims + "]",
                 "null")) {
-            assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(signed("", payload))), payload);
+            assertRejected(Reason.TOKEN_MALFORMED, signed("", payload));
         }
     }
 
     @Test
     void rejectsUnknownCriticalHeader() throws JoseException {
-        assertEquals(
-                Reason.TOKEN_MALFORMED,
-                rejectionReason(tokens.verify(signed("crit", token.claims().toJson()))));
+        assertRejected(Reason.TOKEN_MALFORMED, signed("crit", token.claims().toJson()));
     }
 
     @Test
@@ -205,20 +200,15 @@ class JoinTokenCodecTest {
                 text + "\n",
                 text + "=",
                 "a".repeat(JoinToken.MAX_LENGTH + 1))) {
-            assertEquals(Reason.TOKEN_MALFORMED, rejectionReason(tokens.verify(variant)), variant);
+            assertRejected(Reason.TOKEN_MALFORMED, variant);
         }
     }
 
     @Test
     void leavesExpiryCheckToStateMachine() {
+        Instant start = Instant.EPOCH;
         JoinToken expired = new JoinToken(
-                CLUSTER,
-                token.id(),
-                token.role(),
-                Instant.EPOCH,
-                Instant.EPOCH.plusSeconds(1),
-                token.pin(),
-                token.managers());
+                CLUSTER, token.id(), token.role(), start, start.plusSeconds(1), token.pin(), token.managers());
         assertInstanceOf(JoinTokenCodec.Verification.Valid.class, tokens.verify(tokens.sign(expired)));
     }
 }

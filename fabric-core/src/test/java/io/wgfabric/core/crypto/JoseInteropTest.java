@@ -34,10 +34,7 @@ import tools.jackson.databind.JsonNode;
 @Timeout(180)
 @Tag("interop")
 class JoseInteropTest {
-    /**
-     * The npm package and version of the JOSE library to test against. It is the latest major version that runs on
-     * Node.js 18, which Debian 12 ships.
-     */
+    /** The latest major version of the JOSE library that runs on Node.js 18, which Debian 12 ships. */
     private static final String LIBRARY = "jose@5.10.0";
 
     private static final Path WORK_DIRECTORY = Path.of("target", "jose");
@@ -45,9 +42,7 @@ class JoseInteropTest {
 
     private final KeyPair keyPair = KeyPairs.generateEd25519();
 
-    /**
-     * Runs a command in the work directory and returns its standard output. Standard error is written to a file there.
-     */
+    /** Runs a command in the work directory and returns its standard output. */
     private static String run(String failureMessage, String... command) throws IOException, InterruptedException {
         File out = WORK_DIRECTORY.resolve(command[0] + ".out").toFile();
         File errors = WORK_DIRECTORY.resolve(command[0] + ".err").toFile();
@@ -73,34 +68,20 @@ class JoseInteropTest {
     void independentLibraryAcceptsOnlyValidToken() throws Exception {
         Files.createDirectories(WORK_DIRECTORY);
         Files.writeString(WORK_DIRECTORY.resolve("package.json"), "{\"private\":true}");
-        run(
-                "npm failed to install " + LIBRARY,
-                "npm",
-                "install",
-                "--no-audit",
-                "--no-fund",
-                "--no-save",
-                "--ignore-scripts",
-                LIBRARY);
+        String failure = "npm failed to install " + LIBRARY;
+        run(failure, "npm", "install", "--no-audit", "--no-fund", "--no-save", "--ignore-scripts", LIBRARY);
         Files.copy(
                 Path.of("src", "test", "js", "verify.mjs"),
                 WORK_DIRECTORY.resolve("verify.mjs"),
                 StandardCopyOption.REPLACE_EXISTING);
         Map<String, String> tokens = tokens();
-        Map<String, Object> input = Map.of(
-                "key",
-                "-----BEGIN PUBLIC KEY-----\n"
-                        + Base64.getMimeEncoder()
-                                .encodeToString(keyPair.getPublic().getEncoded())
-                        + "\n-----END PUBLIC KEY-----\n",
-                "issuer",
-                CLUSTER.text(),
-                "audience",
-                JoinToken.AUDIENCE,
-                "type",
-                JoinToken.TYPE,
-                "tokens",
-                tokens);
+        String key = Base64.getMimeEncoder().encodeToString(keyPair.getPublic().getEncoded());
+        Map<String, Object> input = Map.ofEntries(
+                Map.entry("key", "-----BEGIN PUBLIC KEY-----\n" + key + "\n-----END PUBLIC KEY-----\n"),
+                Map.entry("issuer", CLUSTER.text()),
+                Map.entry("audience", JoinToken.AUDIENCE),
+                Map.entry("type", JoinToken.TYPE),
+                Map.entry("tokens", tokens));
         Files.writeString(WORK_DIRECTORY.resolve("question.json"), Json.mapper().writeValueAsString(input));
 
         JsonNode output = Json.mapper().readTree(run("verify.mjs failed", "node", "verify.mjs", "question.json"));

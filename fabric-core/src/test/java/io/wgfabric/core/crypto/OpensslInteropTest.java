@@ -21,10 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that OpenSSL accepts the cluster's certificates in strict RFC 5280 mode, which Python 3.13 and later enable by
- * default.
- */
+/** Tests that OpenSSL accepts the cluster's certificates in strict RFC 5280 mode, the default since Python 3.13. */
 @Timeout(60)
 @Tag("interop")
 class OpensslInteropTest {
@@ -62,15 +59,10 @@ class OpensslInteropTest {
         NodeIdentity identity = new NodeIdentity(CLUSTER, Role.MGMT, NodeId.of(3));
         String root = pem("old.pem", oldCa.certificate());
 
-        verify(
-                "-CAfile",
-                root,
-                pem("node.pem", oldCa.issueNode(KeyPairs.generateP256().getPublic(), identity, now)));
-        verify(
-                "-CAfile",
-                root,
-                "-untrusted",
-                pem("cross.pem", oldCa.crossCertify(newCaKey.getPublic(), now)),
-                pem("late.pem", newCa.issueNode(KeyPairs.generateP256().getPublic(), identity, now)));
+        String node = pem("node.pem", oldCa.issueNode(KeyPairs.generateP256().getPublic(), identity, now));
+        verify("-CAfile", root, node);
+        String cross = pem("cross.pem", oldCa.crossCertify(newCaKey.getPublic(), now));
+        String late = pem("late.pem", newCa.issueNode(KeyPairs.generateP256().getPublic(), identity, now));
+        verify("-CAfile", root, "-untrusted", cross, late);
     }
 }

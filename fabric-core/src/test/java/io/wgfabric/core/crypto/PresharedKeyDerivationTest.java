@@ -33,10 +33,7 @@ class PresharedKeyDerivationTest {
         return HexFormat.of().formatHex(PresharedKeyDerivation.derive(secret, cluster, a, b));
     }
 
-    /**
-     * Verifies that the derived PSK matches a reference value, whichever peer is given first. The value was computed
-     * independently from RFC 5869 and the documented HKDF info.
-     */
+    /** The expected PSK was computed independently from RFC 5869 and the documented HKDF info. */
     @Test
     void matchesReferenceVectorInEitherOrder() {
         String golden = "41b0d684aa6210de6b7b4ed3eb56f2730d1fc68b45bae346fed26e158346b180";

@@ -15,10 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests that wrapped and passphrase-encrypted secrets decrypt only with the right key, and that stored ciphertexts
- * remain readable.
- */
+/** Tests that encrypted secrets decrypt only with the right key, and that stored ciphertexts remain readable. */
 class SecretEncryptionTest {
     private static final byte[] SECRET = "a key of thirty-two bytes, as is".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] PASSPHRASE = "correct horse".getBytes(StandardCharsets.US_ASCII);
@@ -104,7 +101,6 @@ class SecretEncryptionTest {
         assertTrue(String.valueOf(thrown.getMessage()).contains("corrupt"));
     }
 
-    /** Verifies that secrets encrypted by an earlier version of the software can still be decrypted. */
     @Test
     void decryptsCiphertextsFromEarlierVersion() {
         byte[] seed = new byte[32];

@@ -15,6 +15,7 @@ import java.security.Provider;
 import java.security.Security;
 import java.security.Signature;
 import java.security.SignatureException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -71,12 +72,9 @@ class SignatureProvidersTest {
     void doesNotChangeDefaultProvider() throws GeneralSecurityException {
         SignatureProviders.ed25519(0);
 
-        assertEquals(
-                "SunEC",
-                Signature.getInstance(SignatureProviders.ED25519).getProvider().getName());
-        assertEquals(
-                "SunEC",
-                Signature.getInstance(SignatureProviders.ECDSA).getProvider().getName());
+        for (String algorithm : List.of(SignatureProviders.ED25519, SignatureProviders.ECDSA)) {
+            assertEquals("SunEC", Signature.getInstance(algorithm).getProvider().getName());
+        }
     }
 
     private static KeyPair keys(String algorithm) throws GeneralSecurityException {

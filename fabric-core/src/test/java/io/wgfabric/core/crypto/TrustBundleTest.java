@@ -189,10 +189,8 @@ class TrustBundleTest {
         List<TrustBundle> steps = List.of(initial, published, activated, retired);
         for (int i = 0; i < steps.size(); i++) {
             for (int j = 0; j < steps.size(); j++) {
-                assertEquals(
-                        i > j,
-                        steps.get(i).isNewerThan(steps.get(j)),
-                        "whether step " + i + " is newer than step " + j);
+                String message = "whether step " + i + " is newer than step " + j;
+                assertEquals(i > j, steps.get(i).isNewerThan(steps.get(j)), message);
             }
         }
         assertEquals(1, activated.generationOf(leaf(oldCa)));

@@ -9,9 +9,7 @@ import java.util.Random;
 final class ByteFuzzMutation implements FuzzMutation {
     private static final int[] EXTREMES = {0, -1, 1, Integer.MAX_VALUE, Integer.MIN_VALUE, 1 << 16, 1 << 24, -2};
 
-    /**
-     * Byte sequences that often break parsers, such as NUL, a lone surrogate, a byte order mark and non-Latin digits.
-     */
+    /** Byte sequences that often break parsers, such as NUL, a lone surrogate and a byte order mark. */
     private static final byte[][] SPECIAL_SEQUENCES = {
         {0},
         {(byte) 0xed, (byte) 0xa0, (byte) 0x80},

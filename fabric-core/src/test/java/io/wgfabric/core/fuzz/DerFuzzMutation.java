@@ -19,7 +19,7 @@ final class DerFuzzMutation implements FuzzMutation {
         int tag;
         final List<DerElement> children = new ArrayList<>();
         byte[] bytes = new byte[0];
-        /** The bytes to write instead of the real length, if any. */
+        /** If not empty, the bytes to write instead of the element's real length. */
         byte[] fakeLength = new byte[0];
     }
 

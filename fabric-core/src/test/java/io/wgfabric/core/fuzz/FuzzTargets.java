@@ -73,9 +73,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 
-/**
- * Defines a fuzz target for every parser of untrusted input in this module, including the exceptions that it may throw.
- */
+/** Defines a fuzz target for every parser of untrusted input in this module. */
 final class FuzzTargets {
     private static final Path GOLDEN = Path.of("src/test/resources/golden");
 
@@ -114,10 +112,7 @@ final class FuzzTargets {
                 new FuzzTarget("text", texts(), bytes, FuzzTargets::acceptsText));
     }
 
-    /**
-     * Returns a sample cluster state for fuzzing. It has managers, peers, tokens for both roles, one node that is
-     * rotating its keys and one quarantined node.
-     */
+    /** Returns a sample cluster state with managers, peers, tokens, a key rotation and a quarantined node. */
     static FabricState state() {
         return populatedCluster().state;
     }
@@ -125,10 +120,8 @@ final class FuzzTargets {
     /** Returns the sample cluster state after one node was released from quarantine and another was removed. */
     static FabricState laterState() {
         TestStateMachine commands = populatedCluster();
-        commands.apply(TestStateMachine.SYSTEM, new Command.ReleaseNode(NodeId.of(4)))
-                .orThrow();
-        commands.apply(TestStateMachine.SYSTEM, new Command.RemoveNode(NodeId.of(2), "gone"))
-                .orThrow();
+        commands.commit(new Command.ReleaseNode(NodeId.of(4)));
+        commands.commit(new Command.RemoveNode(NodeId.of(2), "gone"));
         return commands.state;
     }
 
@@ -141,15 +134,21 @@ final class FuzzTargets {
         commands.join(peers, 3).orThrow();
         commands.join(peers, 4).orThrow();
         commands.apply(TestStateMachine.SYSTEM, new InternalCommand.RaiseLevel(2));
-        commands.apply(TestStateMachine.SYSTEM, new Command.RotateNodeKey(NodeId.of(3)))
-                .orThrow();
-        commands.apply(TestStateMachine.SYSTEM, new Command.QuarantineNode(NodeId.of(4), "lost"))
-                .orThrow();
+        commands.commit(new Command.RotateNodeKey(NodeId.of(3)));
+        commands.commit(new Command.QuarantineNode(NodeId.of(4), "lost"));
         return commands;
     }
 
     private static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static String text(byte[] utf8) {
+        return new String(utf8, StandardCharsets.UTF_8);
+    }
+
+    private static Netmap netmapOf(FabricState state) {
+        return Netmap.of(OfflineReplica.viewOf(state)).orElseThrow();
     }
 
     private static List<byte[]> golden(String directory) {
@@ -164,18 +163,15 @@ final class FuzzTargets {
         }
     }
 
-    /**
-     * Returns the join token parser. A token that verifies must have the original claims; unverified claims are never
-     * trusted.
-     */
+    /** Returns the join token parser. A token that verifies must have the original claims. */
     private FuzzTarget.InputParser tokenParser() {
         JoinTokenCodec tokens = new JoinTokenCodec(
                 FuzzCorpus.CLUSTER,
                 KeyPairs.generateEd25519().getPrivate(),
                 KeyPairs.decodePublic("Ed25519", corpus.tokenKey().toArray()));
-        JoinToken original = JoinToken.parseUnverified(new String(corpus.token().toArray(), StandardCharsets.UTF_8));
+        JoinToken original = JoinToken.parseUnverified(text(corpus.token().toArray()));
         return input -> {
-            String text = new String(input, StandardCharsets.UTF_8);
+            String text = text(input);
             try {
                 JoinToken.parseUnverified(text);
             } catch (CryptoException e) {
@@ -227,10 +223,10 @@ final class FuzzTargets {
     private FuzzTarget.InputParser netmapParser() {
         NetmapVerifier verifier =
                 new NetmapVerifier(FuzzCorpus.CLUSTER, () -> TrustBundle.of(ca), () -> FuzzCorpus.TIME);
-        Netmap original = verifier.verify(new String(corpus.netmap().toArray(), StandardCharsets.UTF_8));
+        Netmap original = verifier.verify(text(corpus.netmap().toArray()));
         return input -> {
             try {
-                assertEquals(original, verifier.verify(new String(input, StandardCharsets.UTF_8)));
+                assertEquals(original, verifier.verify(text(input)));
                 return true;
             } catch (CryptoException e) {
                 return false;
@@ -242,11 +238,11 @@ final class FuzzTargets {
     private FuzzTarget.InputParser deltaParser() {
         NetmapVerifier verifier =
                 new NetmapVerifier(FuzzCorpus.CLUSTER, () -> TrustBundle.of(ca), () -> FuzzCorpus.TIME);
-        String base = new String(corpus.netmap().toArray(), StandardCharsets.UTF_8);
+        String base = text(corpus.netmap().toArray());
         VerifiedNetmap current = verifier.verify(SignedNetmap.of(base), 1);
-        Netmap next = Netmap.of(OfflineReplica.viewOf(laterState())).orElseThrow();
+        Netmap next = netmapOf(laterState());
         return input -> {
-            String line = new String(input, StandardCharsets.UTF_8);
+            String line = text(input);
             var unused = new SignedNetmap(base, List.of(line)).unverifiedVersion();
             try {
                 assertEquals(next, verifier.applyDelta(current, line, 1).netmap());
@@ -260,7 +256,7 @@ final class FuzzTargets {
     private List<byte[]> wire() {
         JoinRequest request = new JoinRequest(
                 new RequestId("r1"),
-                new String(corpus.token().toArray(), StandardCharsets.UTF_8),
+                text(corpus.token().toArray()),
                 Role.PEER,
                 new NodeName("peer-1"),
                 TestStateMachine.keys(7),
@@ -289,12 +285,10 @@ final class FuzzTargets {
                 1L,
                 List.of(NodeId.of(3)),
                 List.of(TunnelReport.direct(NodeId.of(3), 12L), TunnelReport.relayed(NodeId.of(4), NodeId.of(3))));
-        Netmap netmap = Netmap.of(OfflineReplica.viewOf(state)).orElseThrow();
+        Netmap netmap = netmapOf(state);
         List<byte[]> wire = new ArrayList<>();
-        NetmapDelta delta = NetmapDelta.between(
-                NetmapWithDigest.of(netmap),
-                NetmapWithDigest.of(
-                        Netmap.of(OfflineReplica.viewOf(laterState())).orElseThrow()));
+        NetmapDelta delta =
+                NetmapDelta.between(NetmapWithDigest.of(netmap), NetmapWithDigest.of(netmapOf(laterState())));
         for (Object value : List.of(request, response, heartbeat, netmap, delta)) {
             wire.add(Json.mapper().writeValueAsBytes(value));
         }
@@ -303,8 +297,7 @@ final class FuzzTargets {
 
     private boolean wire(byte[] input) {
         boolean accepted = false;
-        NetmapWithDigest before =
-                NetmapWithDigest.of(Netmap.of(OfflineReplica.viewOf(state)).orElseThrow());
+        NetmapWithDigest before = NetmapWithDigest.of(netmapOf(state));
         for (Class<?> type :
                 List.of(JoinRequest.class, JoinResponse.class, Heartbeat.class, Netmap.class, NetmapDelta.class)) {
             try {
@@ -365,17 +358,13 @@ final class FuzzTargets {
         assertEquals(result.outcome(), StateCodec.decodeOutcome(StateCodec.encode(result.outcome())));
         FabricState after = result.state();
         if (result.outcome() instanceof Outcome.Rejected) {
-            assertOnlyBookkeepingChanged(after);
+            assertEquals(state, TestStates.withoutBookkeeping(after, state));
+            assertSame(state.nodes(), after.nodes());
             return false;
         }
         byte[] snapshot = StateCodec.encode(after);
         assertArrayEquals(snapshot, StateCodec.encode(StateCodec.decodeState(snapshot)));
         return true;
-    }
-
-    private void assertOnlyBookkeepingChanged(FabricState after) {
-        assertEquals(state, TestStates.withoutBookkeeping(after, state));
-        assertSame(state.nodes(), after.nodes());
     }
 
     private static boolean acceptsOutcome(byte[] input) {
@@ -442,9 +431,9 @@ final class FuzzTargets {
                 utf8("wgfop.o-0000000000007." + "A".repeat(43)));
     }
 
-    /** Parses short user-supplied strings: API values and credentials. */
+    /** Returns whether any parser of short strings, such as addresses, IDs and credentials, accepts the input. */
     private static boolean acceptsText(byte[] input) {
-        String text = new String(input, StandardCharsets.UTF_8);
+        String text = text(input);
         boolean accepted = OperatorCredential.parse(text).isPresent();
         List<Function<String, Object>> parsers = List.of(
                 Address::parse,

@@ -5,10 +5,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Random;
 
-/**
- * A fuzzing mutation for the JWS compact serialization (RFC 7515 section 7.1). It changes the decoded content of one
- * part, or the list of parts.
- */
+/** A fuzzing mutation for a compact JWS (RFC 7515 section 7.1) that changes one part or the list of parts. */
 final class JwsFuzzMutation implements FuzzMutation {
     private static final String[] HEADERS = {
         "{\"alg\":\"none\"}",

@@ -28,10 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@code -Dfuzz.target} and {@code -Dfuzz.seed} reproduce one case.
  */
 class ParserFuzzTest {
-    /**
-     * The bytes that a parser may allocate per input, in addition to the per-byte allowance. Most of this is
-     * short-lived.
-     */
+    /** The bytes that a parser may allocate per input, in addition to {@link #ALLOCATION_PER_BYTE}. */
     private static final long BASE_ALLOCATION_LIMIT = 8 << 20;
 
     private static final long ALLOCATION_PER_BYTE = 256;
@@ -51,7 +48,6 @@ class ParserFuzzTest {
                 .toList();
     }
 
-    /** Statistics from fuzzing one target. */
     private static final class FuzzStats {
         final AtomicLong done = new AtomicLong();
         long accepted;

@@ -1,12 +1,12 @@
 package io.wgfabric.core.manager;
 
+import static io.wgfabric.core.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
@@ -36,8 +36,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -51,7 +52,10 @@ class FailoverPlannerTest {
     private static final Endpoint PHONE_ENDPOINT = Endpoint.parse("203.0.113.9:40000");
 
     private Instant now = TestStateMachine.START;
+
+    @AutoClose
     private final ReplicatedFabric fabric = ReplicatedFabric.open(new InMemoryReplicatedLog(), () -> now);
+
     private final NodePresenceTracker presence = new NodePresenceTracker(() -> now);
     private final Set<NodeId> linkDown = new HashSet<>();
     private final Map<NodeId, Instant> handshakes = new HashMap<>();
@@ -69,16 +73,9 @@ class FailoverPlannerTest {
             submit(new Command.SetHub(node, true));
             submit(new Command.ApproveRoutes(node, List.of(SITE), true));
         }
+        NodeName name = new NodeName("phone");
         DeviceSpec phone = new DeviceSpec(
-                PHONE,
-                new NodeName("phone"),
-                TestStateMachine.key(9),
-                List.of(),
-                new TreeSet<>(),
-                List.of(),
-                false,
-                null,
-                null);
+                PHONE, name, TestStateMachine.key(9), List.of(), new TreeSet<>(), List.of(), false, null, null);
         submit(new InternalCommand.SetGateways(
                 new GatewaySettings(TestStateMachine.key(8), "vpn", 51_822, List.of()),
                 List.of(FIRST, SECOND),
@@ -90,61 +87,32 @@ class FailoverPlannerTest {
         advance(10, FIRST, SECOND);
     }
 
-    @AfterEach
-    void close() {
-        fabric.close();
-    }
-
     private void submit(Command command) {
-        fabric.submit(TestStateMachine.SYSTEM, new RequestId("r" + requests++), command)
-                .toCompletableFuture()
-                .join()
-                .orThrow();
+        submitTo(fabric, TestStateMachine.SYSTEM, "r" + requests++, command);
     }
 
     private void advance(int seconds, NodeId... online) {
         for (int second = 0; second < seconds; second++) {
             now = now.plusSeconds(1);
             for (NodeId node : online) {
-                Heartbeat.ForwardingReport report = new Heartbeat.ForwardingReport(
-                        linkDown.contains(node) ? List.of(SITE) : List.of(),
-                        Stream.ofNullable(handshakes.get(node))
-                                .map(at -> new DeviceTunnelReport(
-                                        PHONE,
-                                        PHONE_ENDPOINT,
-                                        Duration.between(at, now).toMillis(),
-                                        1,
-                                        1))
-                                .toList());
-                presence.recordHeartbeat(
-                        node,
-                        new Heartbeat(
-                                1,
-                                Revision.ZERO,
-                                Revision.ZERO,
-                                "1",
-                                "test",
-                                0,
-                                null,
-                                null,
-                                null,
-                                null,
-                                null,
-                                null,
-                                null,
-                                report));
+                presence.recordHeartbeat(node, heartbeatOf(node));
             }
             new FailoverPlanner(fabric.view(), presence).plan().forEach(this::submit);
         }
     }
 
+    private Heartbeat heartbeatOf(NodeId node) {
+        List<DeviceTunnelReport> devices = Stream.ofNullable(handshakes.get(node))
+                .map(at -> Duration.between(at, now).toMillis())
+                .map(age -> new DeviceTunnelReport(PHONE, PHONE_ENDPOINT, age, 1, 1))
+                .toList();
+        var report = new Heartbeat.ForwardingReport(linkDown.contains(node) ? List.of(SITE) : List.of(), devices);
+        return new Heartbeat(
+                1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, null, null, report);
+    }
+
     private void assertActiveRouter(NodeId router) {
-        assertEquals(
-                List.of(router),
-                Netmap.of(fabric.view()).orElseThrow().members().stream()
-                        .filter(member -> member.routes() != null)
-                        .map(Netmap.Member::id)
-                        .toList());
+        assertEquals(List.of(router), membersWhere(member -> member.routes() != null));
     }
 
     private Node node(NodeId id) {
@@ -152,8 +120,8 @@ class FailoverPlannerTest {
     }
 
     private List<HeartbeatResponse.DeviceEndpoint> devicesToReconnect(boolean hasLeader) {
-        return Objects.requireNonNull(
-                        new FailoverPlanner(fabric.view(), presence).monitoringFor(node(SECOND), hasLeader))
+        FailoverPlanner planner = new FailoverPlanner(fabric.view(), presence);
+        return Objects.requireNonNull(planner.monitoringFor(node(SECOND), hasLeader))
                 .calls();
     }
 
@@ -212,8 +180,12 @@ class FailoverPlannerTest {
     }
 
     private List<NodeId> activeHubs() {
+        return membersWhere(Netmap.Member::isHub);
+    }
+
+    private List<NodeId> membersWhere(Predicate<Netmap.Member> condition) {
         return Netmap.of(fabric.view()).orElseThrow().members().stream()
-                .filter(Netmap.Member::isHub)
+                .filter(condition)
                 .map(Netmap.Member::id)
                 .toList();
     }

@@ -1,5 +1,8 @@
 package io.wgfabric.core.manager;
 
+import static io.wgfabric.core.manager.KeyRotationScheduler.MAX_BATCH_SIZE;
+import static io.wgfabric.core.manager.KeyRotationScheduler.NODES_PER_ROTATION;
+import static io.wgfabric.core.manager.KeyRotationScheduler.RETRY_DELAY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -26,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 class KeyRotationSchedulerTest {
     private static final Duration MONTH = Duration.ofDays(30);
-    private static final int NODES = KeyRotationScheduler.NODES_PER_ROTATION * 2;
+    private static final int NODES = NODES_PER_ROTATION * 2;
     private static final int BATCH_SIZE = 3;
 
     private final TestStateMachine commands = TestStateMachine.bootstrapped("10.0.0.0/24");
@@ -35,16 +38,14 @@ class KeyRotationSchedulerTest {
 
     @BeforeEach
     void joinNodesSequentially() {
-        commands.apply(TestStateMachine.SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
-                .orThrow();
+        commands.raiseLevel(FeatureLevels.LATEST);
         TokenId token = commands.token(1, Role.PEER, 0);
         for (long node = NODES; node >= 1; node--) {
             commands.now = commands.now.plusSeconds(1);
             commands.join(token, node).orThrow();
             presence.recordHeartbeat(NodeId.of(node), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
         }
-        commands.apply(TestStateMachine.SYSTEM, new Command.SetMeshPolicy(new MeshSettings(Topology.MESH, MONTH)))
-                .orThrow();
+        commands.commit(new Command.SetMeshPolicy(new MeshSettings(Topology.MESH, MONTH)));
     }
 
     private List<NodeId> due(Instant now) {
@@ -66,20 +67,16 @@ class KeyRotationSchedulerTest {
     @Test
     void batchSizeGrowsWithMeshUpToLimit() {
         assertEquals(1, KeyRotationScheduler.batchSize(1));
-        assertEquals(1, KeyRotationScheduler.batchSize(KeyRotationScheduler.NODES_PER_ROTATION - 1));
-        assertEquals(2, KeyRotationScheduler.batchSize(KeyRotationScheduler.NODES_PER_ROTATION));
-        assertEquals(
-                KeyRotationScheduler.MAX_BATCH_SIZE,
-                KeyRotationScheduler.batchSize(
-                        KeyRotationScheduler.NODES_PER_ROTATION * KeyRotationScheduler.MAX_BATCH_SIZE));
-        assertEquals(KeyRotationScheduler.MAX_BATCH_SIZE, KeyRotationScheduler.batchSize(3_000));
+        assertEquals(1, KeyRotationScheduler.batchSize(NODES_PER_ROTATION - 1));
+        assertEquals(2, KeyRotationScheduler.batchSize(NODES_PER_ROTATION));
+        assertEquals(MAX_BATCH_SIZE, KeyRotationScheduler.batchSize(NODES_PER_ROTATION * MAX_BATCH_SIZE));
+        assertEquals(MAX_BATCH_SIZE, KeyRotationScheduler.batchSize(3_000));
     }
 
     @Test
     void selectsNothingWhileRotationIsInProgress() {
         Instant now = commands.now.plus(MONTH).plus(MONTH);
-        commands.apply(TestStateMachine.SYSTEM, new Command.RotateNodeKey(NodeId.of(1)))
-                .orThrow();
+        commands.commit(new Command.RotateNodeKey(NodeId.of(1)));
         assertEquals(List.of(), due(now));
     }
 
@@ -89,8 +86,7 @@ class KeyRotationSchedulerTest {
         presence.retain(node -> !node.equals(NodeId.of(NODES)));
         assertEquals(List.of(), due(now));
         presence.recordHeartbeat(NodeId.of(NODES), new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
-        commands.apply(TestStateMachine.SYSTEM, new Command.QuarantineNode(NodeId.of(NODES), "lost"))
-                .orThrow();
+        commands.commit(new Command.QuarantineNode(NodeId.of(NODES), "lost"));
         assertEquals(List.of(), due(now));
     }
 
@@ -107,35 +103,28 @@ class KeyRotationSchedulerTest {
     void retriesAbortedRotationAfterDelay() {
         Instant now = commands.node(NODES).keysValidSince().plus(MONTH);
         scheduler.recordAttempt(new StateView(commands.state), NodeId.of(NODES), now);
-        assertFalse(
-                due(now.plus(KeyRotationScheduler.RETRY_DELAY).minusMillis(1)).contains(NodeId.of(NODES)));
-        assertEquals(
-                NodeId.of(NODES),
-                due(now.plus(KeyRotationScheduler.RETRY_DELAY)).get(0));
+        assertFalse(due(now.plus(RETRY_DELAY).minusMillis(1)).contains(NodeId.of(NODES)));
+        assertEquals(NodeId.of(NODES), due(now.plus(RETRY_DELAY)).get(0));
     }
 
     /** Verifies that a new pre-shared key version makes a key rotation due at once, despite any retry delay. */
     @Test
     void newPskGenerationMakesKeysDueImmediately() {
-        commands.apply(TestStateMachine.SYSTEM, new Command.SetMeshPolicy(MeshSettings.DEFAULT))
-                .orThrow();
+        commands.commit(new Command.SetMeshPolicy(MeshSettings.DEFAULT));
         scheduler.recordAttempt(new StateView(commands.state), NodeId.of(NODES), commands.now);
-        commands.apply(TestStateMachine.SYSTEM, new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[61])))
-                .orThrow();
+        commands.commit(new InternalCommand.SetPresharedKeys(1, 1, Bytes.of(new byte[61])));
         List<NodeId> due = due(commands.now);
         assertEquals(BATCH_SIZE, due.size());
         assertEquals(NodeId.of(NODES), due.get(0));
         scheduler.recordAttempt(new StateView(commands.state), NodeId.of(NODES), commands.now);
         assertFalse(due(commands.now).contains(NodeId.of(NODES)));
-        commands.apply(TestStateMachine.SYSTEM, new InternalCommand.SetPresharedKeys(1, 0, null))
-                .orThrow();
+        commands.commit(new InternalCommand.SetPresharedKeys(1, 0, null));
         assertEquals(List.of(), due(commands.now));
     }
 
     @Test
     void selectsNothingWithoutRotationInterval() {
-        commands.apply(TestStateMachine.SYSTEM, new Command.SetMeshPolicy(MeshSettings.DEFAULT))
-                .orThrow();
+        commands.commit(new Command.SetMeshPolicy(MeshSettings.DEFAULT));
         assertEquals(List.of(), due(commands.now.plus(Duration.ofDays(3650))));
     }
 }

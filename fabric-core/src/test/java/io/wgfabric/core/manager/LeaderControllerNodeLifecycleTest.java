@@ -1,5 +1,7 @@
 package io.wgfabric.core.manager;
 
+import static io.wgfabric.core.Stubs.stub;
+import static io.wgfabric.core.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,7 +13,6 @@ import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.StateVersion;
@@ -29,7 +30,6 @@ import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.state.TestStateMachine;
 import io.wgfabric.core.wire.Heartbeat;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -39,14 +39,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests when the leader controller removes ephemeral nodes, ends quarantines and stops waiting for nodes in a key
- * rotation.
- */
+/** Tests when the Raft leader removes ephemeral nodes, ends quarantines and skips offline nodes in a key rotation. */
 class LeaderControllerNodeLifecycleTest {
     private static final NodeId NODE = NodeId.of(1);
     private static final Duration GRACE = Limits.DEFAULT_EPHEMERAL_GRACE;
@@ -54,56 +51,45 @@ class LeaderControllerNodeLifecycleTest {
     private Instant now = TestStateMachine.START;
     private boolean isLeader = true;
     private final InstantSource clock = () -> now;
+
+    @AutoClose
     private final ReplicatedFabric fabric = ReplicatedFabric.open(new InMemoryReplicatedLog(), clock);
+
     private final NodePresenceTracker presence = new NodePresenceTracker(clock);
     private final LeaderController controller = new LeaderController(fabric, log(), presence, clock);
     private int requests;
 
-    /** Returns a stub log that reports only leadership. */
+    /** Returns a stub Raft log that reports only whether this manager is the leader. */
     private ReplicatedLog log() {
-        return (ReplicatedLog) Proxy.newProxyInstance(
-                LeaderControllerNodeLifecycleTest.class.getClassLoader(),
-                new Class<?>[] {ReplicatedLog.class},
-                (proxy, method, arguments) -> switch (method.getName()) {
-                    case "status" ->
-                        new RaftMemberStatus(
-                                "m",
-                                isLeader ? RaftMemberStatus.Role.LEADER : RaftMemberStatus.Role.FOLLOWER,
-                                isLeader ? "m" : "other",
-                                1,
-                                0,
-                                0,
-                                new TreeSet<>(List.of("m")),
-                                Set.of("m"));
-                    default -> throw new UnsupportedOperationException(method.getName());
-                });
+        return stub(ReplicatedLog.class, (proxy, method, arguments) -> {
+            if (!method.getName().equals("status")) {
+                throw new UnsupportedOperationException(method.getName());
+            }
+            RaftMemberStatus.Role role = isLeader ? RaftMemberStatus.Role.LEADER : RaftMemberStatus.Role.FOLLOWER;
+            String leader = isLeader ? "m" : "other";
+            return new RaftMemberStatus("m", role, leader, 1, 0, 0, new TreeSet<>(List.of("m")), Set.of("m"));
+        });
+    }
+
+    private void submit(Command command) {
+        submit(TestStateMachine.SYSTEM, command);
     }
 
     private void submit(Actor actor, Command command) {
-        fabric.submit(actor, new RequestId("r" + requests++), command)
-                .toCompletableFuture()
-                .join()
-                .orThrow();
+        submitTo(fabric, actor, "r" + requests++, command);
     }
 
     @BeforeEach
     void bootstrap() {
-        submit(TestStateMachine.SYSTEM, TestStateMachine.bootstrap("10.0.0.0/24"));
-        submit(TestStateMachine.SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
+        submit(TestStateMachine.bootstrap("10.0.0.0/24"));
+        submit(new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
         controller.tick();
-    }
-
-    @AfterEach
-    void close() {
-        fabric.close();
     }
 
     private void joinEphemeral(@Nullable Duration grace) {
         TokenId token = TokenId.of(1);
-        submit(
-                TestStateMachine.SYSTEM,
-                new InternalCommand.CreateToken(
-                        token, Role.PEER, null, Duration.ofDays(1), 0, new TreeSet<>(), null, true, null, grace));
+        submit(new InternalCommand.CreateToken(
+                token, Role.PEER, null, Duration.ofDays(1), 0, new TreeSet<>(), null, true, null, grace));
         submit(new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), TestStateMachine.joinNode(token, 1, Role.PEER));
     }
 
@@ -179,13 +165,10 @@ class LeaderControllerNodeLifecycleTest {
         advance(GRACE.minusSeconds(10));
         NodePresenceTracker other = new NodePresenceTracker(clock);
         other.recordHeartbeat(NODE, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
-        other.gossip((ReplicatedLog) Proxy.newProxyInstance(
-                LeaderControllerNodeLifecycleTest.class.getClassLoader(),
-                new Class<?>[] {ReplicatedLog.class},
-                (proxy, method, arguments) -> {
-                    presence.onGossip("other", (byte[]) arguments[0]);
-                    return null;
-                }));
+        other.gossip(stub(ReplicatedLog.class, (proxy, method, arguments) -> {
+            presence.onGossip("other", (byte[]) arguments[0]);
+            return null;
+        }));
         advance(GRACE.minusSeconds(1));
         assertTrue(isMember());
         advance(Duration.ofSeconds(1));
@@ -196,10 +179,10 @@ class LeaderControllerNodeLifecycleTest {
     void gracePeriodStartsAfterQuarantineRelease() {
         joinEphemeral(null);
         heartbeat();
-        submit(TestStateMachine.SYSTEM, new Command.QuarantineNode(NODE, "odd"));
+        submit(new Command.QuarantineNode(NODE, "odd"));
         advance(GRACE.multipliedBy(2));
         assertTrue(isMember());
-        submit(TestStateMachine.SYSTEM, new Command.ReleaseNode(NODE));
+        submit(new Command.ReleaseNode(NODE));
         advance(GRACE.minusSeconds(1));
         assertTrue(isMember());
         advance(Duration.ofSeconds(1));
@@ -209,7 +192,7 @@ class LeaderControllerNodeLifecycleTest {
     @Test
     void endsExpiredQuarantine() {
         joinEphemeral(null);
-        submit(TestStateMachine.SYSTEM, new Command.QuarantineNode(NODE, "odd", Duration.ofHours(2)));
+        submit(new Command.QuarantineNode(NODE, "odd", Duration.ofHours(2)));
         advance(Duration.ofHours(2).minusSeconds(1));
         assertTrue(fabric.view().node(NODE).orElseThrow().isQuarantined());
         advance(Duration.ofSeconds(1));
@@ -230,22 +213,19 @@ class LeaderControllerNodeLifecycleTest {
     @Test
     void doesNotResubmitPendingQuarantineEnd() {
         joinEphemeral(null);
-        submit(TestStateMachine.SYSTEM, new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
+        submit(new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
         now = now.plus(Duration.ofMinutes(1));
         List<CompletableFuture<Outcome>> submissions = new ArrayList<>();
-        Fabric slowFabric = (Fabric) Proxy.newProxyInstance(
-                LeaderControllerNodeLifecycleTest.class.getClassLoader(),
-                new Class<?>[] {Fabric.class},
-                (proxy, method, arguments) -> {
-                    if (!method.getName().equals("submit")) {
-                        return method.invoke(fabric, arguments);
-                    }
-                    submissions.add(new CompletableFuture<>());
-                    return submissions.get(submissions.size() - 1);
-                });
+        Fabric slowFabric = stub(Fabric.class, (proxy, method, arguments) -> {
+            if (!method.getName().equals("submit")) {
+                return method.invoke(fabric, arguments);
+            }
+            submissions.add(new CompletableFuture<>());
+            return submissions.get(submissions.size() - 1);
+        });
         LeaderController slowController = new LeaderController(slowFabric, log(), presence, clock);
         slowController.tick();
-        submit(TestStateMachine.SYSTEM, new InternalCommand.RecordRefusal("test", Rejection.Reason.INVALID, 1));
+        submit(new InternalCommand.RecordRefusal("test", Rejection.Reason.INVALID, 1));
         slowController.tick();
         assertEquals(1, submissions.size());
 
@@ -257,7 +237,7 @@ class LeaderControllerNodeLifecycleTest {
     @Test
     void followerDoesNotEndQuarantine() {
         joinEphemeral(null);
-        submit(TestStateMachine.SYSTEM, new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
+        submit(new Command.QuarantineNode(NODE, "odd", Duration.ofMinutes(1)));
         isLeader = false;
         advance(Duration.ofMinutes(2));
         assertTrue(fabric.view().node(NODE).orElseThrow().isQuarantined());
@@ -268,34 +248,21 @@ class LeaderControllerNodeLifecycleTest {
 
     private void join(int nodes) {
         TokenId token = TokenId.of(1);
-        submit(TestStateMachine.SYSTEM, new TestStateMachine().createToken(1, Role.PEER, nodes));
+        submit(new TestStateMachine().createToken(1, Role.PEER, nodes));
+        Actor holder = new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1");
         for (int node = 1; node <= nodes; node++) {
-            submit(
-                    new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
-                    TestStateMachine.joinNode(token, node, Role.PEER));
+            submit(holder, TestStateMachine.joinNode(token, node, Role.PEER));
         }
     }
 
     /** Sends heartbeats for nodes that have applied the latest revision. */
     private void reportConverged(List<NodeId> awaited, NodeId... nodes) {
         StateVersion version = fabric.view().stateVersion();
+        Revision converged = awaited.isEmpty() ? version.revision() : Revision.ZERO;
+        Heartbeat heartbeat = new Heartbeat(
+                version.epoch(), version.revision(), converged, "1", "test", 2, null, null, null, null, awaited, null);
         for (NodeId node : nodes) {
-            Revision converged = awaited.isEmpty() ? version.revision() : Revision.ZERO;
-            presence.recordHeartbeat(
-                    node,
-                    new Heartbeat(
-                            version.epoch(),
-                            version.revision(),
-                            converged,
-                            "1",
-                            "test",
-                            2,
-                            null,
-                            null,
-                            null,
-                            null,
-                            awaited,
-                            null));
+            presence.recordHeartbeat(node, heartbeat);
         }
     }
 
@@ -310,7 +277,7 @@ class LeaderControllerNodeLifecycleTest {
         NodeId silent = NodeId.of(3);
         join(3);
         reportConverged(List.of(), NODE, online, silent);
-        submit(TestStateMachine.SYSTEM, new Command.RotateNodeKey(NODE));
+        submit(new Command.RotateNodeKey(NODE));
         submit(
                 new Actor(Actor.Kind.PEER, NODE.text(), "192.0.2.1"),
                 new InternalCommand.PublishKey(NODE, InterfaceSlot.SPARE, TestStateMachine.key(9)));

@@ -1,10 +1,10 @@
 package io.wgfabric.core.manager;
 
+import static io.wgfabric.core.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.SigningKeyGenerations;
@@ -20,7 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.TreeSet;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -32,27 +32,22 @@ class LeaderControllerSigningKeysTest {
     private Instant now = TestStateMachine.START;
     private final InstantSource clock = () -> now;
     private final InMemoryReplicatedLog log = new InMemoryReplicatedLog();
+
+    @AutoClose
     private final ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
+
     private final LeaderController controller =
             new LeaderController(fabric, log, new NodePresenceTracker(clock), clock);
     private int requests;
 
     private void submit(Command command) {
-        fabric.submit(TestStateMachine.SYSTEM, new RequestId("r" + requests++), command)
-                .toCompletableFuture()
-                .join()
-                .orThrow();
+        submitTo(fabric, TestStateMachine.SYSTEM, "r" + requests++, command);
     }
 
     @BeforeEach
     void bootstrap() {
         submit(TestStateMachine.bootstrap("10.0.0.0/24"));
         submit(new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
-    }
-
-    @AfterEach
-    void close() {
-        fabric.close();
     }
 
     private void rotate(SigningKeyType key) {

@@ -1,10 +1,11 @@
 package io.wgfabric.core.manager;
 
+import static io.wgfabric.core.Stubs.stub;
+import static io.wgfabric.core.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
@@ -14,14 +15,13 @@ import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.TestStateMachine;
-import java.lang.reflect.Proxy;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -32,7 +32,9 @@ class LeaderControllerVoterSyncTest {
     private static final String M2 = NodeId.of(2).text();
     private static final String M3 = NodeId.of(3).text();
 
+    @AutoClose
     private final ReplicatedFabric fabric = ReplicatedFabric.open(new InMemoryReplicatedLog(), CLOCK);
+
     private final List<String> changes = new ArrayList<>();
     private final Set<String> voters = new TreeSet<>(Set.of(M1, M2, M3));
     private final Set<String> connected = new TreeSet<>(voters);
@@ -40,35 +42,22 @@ class LeaderControllerVoterSyncTest {
             new LeaderController(fabric, log(), new NodePresenceTracker(CLOCK), CLOCK);
     private int requests;
 
-    /** Returns a stub leader log that reports the voters and records membership changes. */
+    /** Returns a stub Raft log that acts as the leader and records which voters are added or removed. */
     private ReplicatedLog log() {
-        return (ReplicatedLog) Proxy.newProxyInstance(
-                LeaderControllerVoterSyncTest.class.getClassLoader(),
-                new Class<?>[] {ReplicatedLog.class},
-                (proxy, method, arguments) -> switch (method.getName()) {
-                    case "status" ->
-                        new RaftMemberStatus(
-                                M1,
-                                RaftMemberStatus.Role.LEADER,
-                                M1,
-                                1,
-                                0,
-                                0,
-                                new TreeSet<>(voters),
-                                Set.copyOf(connected));
-                    case "addVoter", "removeVoter" -> {
-                        changes.add(method.getName() + " " + arguments[0]);
-                        yield CompletableFuture.completedFuture(null);
-                    }
-                    default -> throw new UnsupportedOperationException(method.getName());
-                });
+        return stub(ReplicatedLog.class, (proxy, method, arguments) -> switch (method.getName()) {
+            case "status" ->
+                new RaftMemberStatus(
+                        M1, RaftMemberStatus.Role.LEADER, M1, 1, 0, 0, new TreeSet<>(voters), Set.copyOf(connected));
+            case "addVoter", "removeVoter" -> {
+                changes.add(method.getName() + " " + arguments[0]);
+                yield CompletableFuture.completedFuture(null);
+            }
+            default -> throw new UnsupportedOperationException(method.getName());
+        });
     }
 
     private void submit(Actor actor, Command command) {
-        fabric.submit(actor, new RequestId("r" + requests++), command)
-                .toCompletableFuture()
-                .join()
-                .orThrow();
+        submitTo(fabric, actor, "r" + requests++, command);
     }
 
     @BeforeEach
@@ -81,11 +70,6 @@ class LeaderControllerVoterSyncTest {
                     new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
                     TestStateMachine.joinNode(token, manager, Role.MGMT));
         }
-    }
-
-    @AfterEach
-    void close() {
-        fabric.close();
     }
 
     @Test

@@ -10,8 +10,7 @@ import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.ratelimit.ClientIpNormalizer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -22,18 +21,8 @@ class RejectionAggregatorTest {
     private final AtomicLong nanos = new AtomicLong();
     private final RejectionAggregator aggregator = new RejectionAggregator(nanos::get);
 
-    @SuppressWarnings("NullAway.Init")
-    private EmbeddedFabric embedded;
-
-    @BeforeEach
-    void open() {
-        embedded = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")));
-    }
-
-    @AfterEach
-    void close() {
-        embedded.close();
-    }
+    @AutoClose
+    private final EmbeddedFabric embedded = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.0.0.0/24")));
 
     private List<AuditEntry> flushAndReadEntries() {
         aggregator.flush(embedded.fabric(), "m1");

@@ -1,7 +1,10 @@
 package io.wgfabric.core.netmap;
 
+import static io.wgfabric.core.netmap.TestNetmaps.SIGNER;
+import static io.wgfabric.core.netmap.TestNetmaps.mesh;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -22,8 +25,8 @@ class NetmapDeltaTest {
 
     @Test
     void joinDeltaContainsOnlyNewMember() {
-        NetmapWithDigest before = NetmapWithDigest.of(TestNetmaps.mesh(10, 100));
-        NetmapWithDigest after = before.next(TestNetmaps.mesh(11, 101));
+        NetmapWithDigest before = NetmapWithDigest.of(mesh(10, 100));
+        NetmapWithDigest after = before.next(mesh(11, 101));
 
         NetmapDelta delta = NetmapDelta.between(before, after);
 
@@ -35,18 +38,17 @@ class NetmapDeltaTest {
 
     @Test
     void joinDeltaIsSmall() {
-        NetmapWithDigest before = NetmapWithDigest.of(TestNetmaps.mesh(1_000, 100));
-        NetmapWithDigest after = before.next(TestNetmaps.mesh(1_001, 101));
+        NetmapWithDigest before = NetmapWithDigest.of(mesh(1_000, 100));
+        NetmapWithDigest after = before.next(mesh(1_001, 101));
 
-        String line =
-                TestNetmaps.SIGNER.sign(NetmapDelta.between(before, after)).line();
+        String line = SIGNER.sign(NetmapDelta.between(before, after)).line();
 
         assertTrue(line.length() + 1 <= 600, line.length() + ": " + line);
     }
 
     @Test
     void changedHeaderIsSentInFull() {
-        Netmap old = TestNetmaps.mesh(10, 3);
+        Netmap old = mesh(10, 3);
         Netmap changed = new Netmap(
                 old.cluster(), 1, new Revision(11), 1280, List.of(Prefix.parse("10.0.0.0/8")), old.members());
         NetmapWithDigest before = NetmapWithDigest.of(old);
@@ -60,16 +62,12 @@ class NetmapDeltaTest {
 
     @Test
     void digestCoversContentButNotRevision() {
-        NetmapWithDigest mesh = NetmapWithDigest.of(TestNetmaps.mesh(10, 5));
+        NetmapWithDigest mesh = NetmapWithDigest.of(mesh(10, 5));
 
-        assertEquals(mesh.digest(), NetmapWithDigest.of(TestNetmaps.mesh(99, 5)).digest());
-        assertEquals(
-                mesh.digest(),
-                NetmapWithDigest.of(TestNetmaps.mesh(9, 4))
-                        .next(TestNetmaps.mesh(10, 5))
-                        .digest());
-        assertFalse(mesh.digest()
-                .equals(NetmapWithDigest.of(TestNetmaps.mesh(10, 6)).digest()));
+        assertEquals(mesh.digest(), NetmapWithDigest.of(mesh(99, 5)).digest());
+        NetmapWithDigest grown = NetmapWithDigest.of(mesh(9, 4)).next(mesh(10, 5));
+        assertEquals(mesh.digest(), grown.digest());
+        assertNotEquals(mesh.digest(), NetmapWithDigest.of(mesh(10, 6)).digest());
         Netmap old = mesh.netmap();
         Netmap smallerMtu = new Netmap(old.cluster(), 1, old.revision(), 1280, old.pools(), old.members());
         assertFalse(mesh.digest().equals(NetmapWithDigest.of(smallerMtu).digest()));
@@ -110,7 +108,7 @@ class NetmapDeltaTest {
         FakeManager(NetmapHistory history, int first) {
             this.history = history;
             position = first;
-            published = PublishedNetmap.of(history.states.get(first), TestNetmaps.SIGNER);
+            published = PublishedNetmap.of(history.states.get(first), SIGNER);
         }
 
         void poll(SplittableRandom random, Revision nodeRevision) {
@@ -119,7 +117,7 @@ class NetmapDeltaTest {
             boolean behindNode = published.netmap().revision().isBefore(nodeRevision)
                     && !latest.revision().isBefore(nodeRevision);
             if (!latest.contentEquals(published.netmap()) || behindNode) {
-                published = published.next(latest, TestNetmaps.SIGNER);
+                published = published.next(latest, SIGNER);
             }
         }
 
@@ -129,8 +127,7 @@ class NetmapDeltaTest {
     }
 
     /**
-     * Verifies that a node that gets deltas from two managers in turn always has the correct netmap. Either a delta
-     * produces it, or the node detects a gap and fetches a full netmap.
+     * A node that alternates between two managers either applies a delta or detects a gap and fetches a full netmap.
      */
     @Test
     void interleavedDeltasFromTwoManagersConverge() {
@@ -180,7 +177,7 @@ class NetmapDeltaTest {
 
     @Test
     void deltaMustAdvanceRevision() {
-        NetmapWithDigest mesh = NetmapWithDigest.of(TestNetmaps.mesh(5, 1));
+        NetmapWithDigest mesh = NetmapWithDigest.of(mesh(5, 1));
         assertThrows(IllegalArgumentException.class, () -> NetmapDelta.between(mesh, mesh));
         assertEquals(
                 List.of(NodeId.of(0)),

@@ -1,5 +1,7 @@
 package io.wgfabric.core.netmap;
 
+import static io.wgfabric.core.netmap.TestNetmaps.SIGNER;
+import static io.wgfabric.core.netmap.TestNetmaps.mesh;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -24,15 +26,14 @@ import org.junit.jupiter.api.function.Executable;
 
 class NetmapVerifierTest {
     private final NetmapVerifier verifier = TestNetmaps.verifier();
-    private final VerifiedNetmap current =
-            verifier.verify(SignedNetmap.of(TestNetmaps.SIGNER.sign(TestNetmaps.mesh(10, 3))), 1);
+    private final VerifiedNetmap current = verifier.verify(SignedNetmap.of(SIGNER.sign(mesh(10, 3))), 1);
 
     private static NetmapDelta delta(long from, int before, long to, int after) {
-        NetmapWithDigest older = NetmapWithDigest.of(TestNetmaps.mesh(from, before));
-        return NetmapDelta.between(older, older.next(TestNetmaps.mesh(to, after)));
+        NetmapWithDigest older = NetmapWithDigest.of(mesh(from, before));
+        return NetmapDelta.between(older, older.next(mesh(to, after)));
     }
 
-    private final String line = TestNetmaps.SIGNER.sign(delta(10, 3, 11, 4)).line();
+    private final String line = SIGNER.sign(delta(10, 3, 11, 4)).line();
 
     private void assertRejected(String expectedMessage, Executable attempt) {
         CryptoException thrown = assertThrows(CryptoException.class, attempt);
@@ -41,14 +42,10 @@ class NetmapVerifierTest {
 
     @Test
     void appliesValidDelta() {
-        assertEquals(
-                TestNetmaps.mesh(11, 4), verifier.applyDelta(current, line, 1).netmap());
+        assertEquals(mesh(11, 4), verifier.applyDelta(current, line, 1).netmap());
     }
 
-    /**
-     * Verifies that a signed netmap delta is a standard JWS (RFC 7515 and RFC 7797). Any implementation can verify it,
-     * given the protected header.
-     */
+    /** Any implementation of RFC 7515 and RFC 7797 can verify a signed netmap delta, given the protected header. */
     @Test
     void signedDeltaIsStandardJws() throws Exception {
         SignedNetmapDelta signed = SignedNetmapDelta.parse(line);
@@ -106,10 +103,8 @@ class NetmapVerifierTest {
         Netmap foreignNetmap = new Netmap(other, 1, new Revision(10), 1420, List.of(), List.of());
         NetmapWithDigest older = NetmapWithDigest.of(foreignNetmap);
         NetmapDelta foreign = NetmapDelta.between(older, older.next(foreignNetmap.with(new Revision(11), List.of())));
-        assertRejected(
-                "is for a different cluster",
-                () -> verifier.applyDelta(
-                        current, TestNetmaps.SIGNER.sign(foreign).line(), 1));
+        String foreignLine = SIGNER.sign(foreign).line();
+        assertRejected("is for a different cluster", () -> verifier.applyDelta(current, foreignLine, 1));
         NetmapSigner foreignSigner = TestNetmaps.signer(
                 other, 1, CertificateAuthority.create(other, KeyPairs.generateP256(), TestNetmaps.NOW));
         assertRejected(
@@ -122,7 +117,7 @@ class NetmapVerifierTest {
         NetmapSigner second = TestNetmaps.signer(TestNetmaps.CLUSTER, 2, TestNetmaps.CA);
         String secondLine = second.sign(delta(10, 3, 11, 4)).line();
         assertRejected("different signer", () -> verifier.applyDelta(current, secondLine, 1));
-        VerifiedNetmap secondBase = verifier.verify(SignedNetmap.of(second.sign(TestNetmaps.mesh(10, 3))), 1);
+        VerifiedNetmap secondBase = verifier.verify(SignedNetmap.of(second.sign(mesh(10, 3))), 1);
         assertEquals(
                 new Revision(11),
                 verifier.applyDelta(secondBase, secondLine, 1).netmap().revision());
@@ -161,34 +156,30 @@ class NetmapVerifierTest {
         NetmapWithDigest older = NetmapWithDigest.of(old);
         Netmap retiring = new Netmap(
                 old.cluster(), 1, new Revision(11), old.mtu(), old.pools(), old.members(), 2, null, null, null);
-        String malicious = TestNetmaps.SIGNER
-                .sign(NetmapDelta.between(older, older.next(retiring)))
-                .line();
+        String malicious =
+                SIGNER.sign(NetmapDelta.between(older, older.next(retiring))).line();
         assertRejected("changes the trust settings", () -> verifier.applyDelta(current, malicious, 1));
     }
 
     @Test
     void reportsGapForMissedRevision() {
-        String later = TestNetmaps.SIGNER.sign(delta(12, 5, 13, 6)).line();
+        String later = SIGNER.sign(delta(12, 5, 13, 6)).line();
         assertThrows(NetmapGapException.class, () -> verifier.applyDelta(current, later, 1));
     }
 
-    /**
-     * Verifies that a delta computed from different netmap content is reported as a missed update. Its revision range
-     * fits, as happens when a change is reverted.
-     */
+    /** The delta's revisions fit, but it was computed from a different netmap, as when a change is reverted. */
     @Test
     void reportsGapForDigestMismatch() {
-        String other = TestNetmaps.SIGNER.sign(delta(9, 2, 11, 2)).line();
+        String other = SIGNER.sign(delta(9, 2, 11, 2)).line();
         assertThrows(NetmapGapException.class, () -> verifier.applyDelta(current, other, 1));
     }
 
     @Test
     void verifiesBaseAndAllDeltas() {
-        String base = TestNetmaps.SIGNER.sign(TestNetmaps.mesh(10, 3));
-        String next = TestNetmaps.SIGNER.sign(delta(11, 4, 12, 5)).line();
+        String base = SIGNER.sign(mesh(10, 3));
+        String next = SIGNER.sign(delta(11, 4, 12, 5)).line();
         assertEquals(
-                TestNetmaps.mesh(12, 5),
+                mesh(12, 5),
                 verifier.verify(new SignedNetmap(base, List.of(line, next)), 1).netmap());
         assertRejected("do not apply to their base", () -> verifier.verify(new SignedNetmap(base, List.of(next)), 1));
         assertRejected("", () -> verifier.verify(new SignedNetmap(base, List.of(line, line)), 1));
@@ -196,13 +187,13 @@ class NetmapVerifierTest {
 
     @Test
     void restoresUpToFirstCorruptDelta() {
-        String base = TestNetmaps.SIGNER.sign(TestNetmaps.mesh(10, 3));
-        String next = TestNetmaps.SIGNER.sign(delta(11, 4, 12, 5)).line();
+        String base = SIGNER.sign(mesh(10, 3));
+        String next = SIGNER.sign(delta(11, 4, 12, 5)).line();
         NetmapVerifier.RestoreResult intact = verifier.restore(new SignedNetmap(base, List.of(line, next)));
         assertNull(intact.error());
         NetmapVerifier.RestoreResult corrupt =
                 verifier.restore(new SignedNetmap(base, List.of(line, next.replace("changed", "chbnged"), next)));
-        assertEquals(TestNetmaps.mesh(11, 4), corrupt.verified().netmap());
+        assertEquals(mesh(11, 4), corrupt.verified().netmap());
         assertEquals(1, corrupt.deltas());
         assertTrue(String.valueOf(corrupt.error()).contains("altered"), corrupt.error());
         SignedNetmap stored = new SignedNetmap(base, List.of("x", next));

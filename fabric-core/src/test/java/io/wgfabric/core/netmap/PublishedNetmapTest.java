@@ -1,5 +1,7 @@
 package io.wgfabric.core.netmap;
 
+import static io.wgfabric.core.netmap.TestNetmaps.SIGNER;
+import static io.wgfabric.core.netmap.TestNetmaps.mesh;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -24,8 +26,8 @@ class PublishedNetmapTest {
 
     @Test
     void changeAddsDeltaAndKeepsBase() {
-        PublishedNetmap first = PublishedNetmap.of(TestNetmaps.mesh(1, 50), TestNetmaps.SIGNER);
-        PublishedNetmap second = first.next(TestNetmaps.mesh(2, 51), TestNetmaps.SIGNER);
+        PublishedNetmap first = PublishedNetmap.of(mesh(1, 50), SIGNER);
+        PublishedNetmap second = first.next(mesh(2, 51), SIGNER);
 
         assertEquals(first.signed().base(), second.signed().base());
         assertEquals(1, second.signed().deltas().size());
@@ -38,24 +40,23 @@ class PublishedNetmapTest {
 
     @Test
     void signsNewBaseOnlyWhenDeltasOutgrowIt() {
-        PublishedNetmap published = PublishedNetmap.of(TestNetmaps.mesh(1, 20), TestNetmaps.SIGNER);
+        PublishedNetmap published = PublishedNetmap.of(mesh(1, 20), SIGNER);
         String base = published.signed().base();
         int bases = 0;
         int changes = 150;
         for (int i = 0; i < changes; i++) {
-            published = published.next(TestNetmaps.mesh(2 + i, 21 + i), TestNetmaps.SIGNER);
+            published = published.next(mesh(2 + i, 21 + i), SIGNER);
             SignedNetmap signed = published.signed();
             assertTrue(bytes(signed) <= signed.base().length());
             assertEquals(
-                    TestNetmaps.mesh(2 + i, 21 + i),
+                    mesh(2 + i, 21 + i),
                     TestNetmaps.verifier().verify(signed, 1).netmap());
             if (!signed.base().equals(base)) {
                 base = signed.base();
                 bases++;
             }
         }
-        // The base roughly doubles each time, so growing from 20 to 170 members needs only a few, amortized over the
-        // deltas.
+        // The base roughly doubles each time, so growing from 20 to 170 members needs only a few bases.
         assertTrue(
                 bases >= 2 && bases <= 8,
                 "unexpected number of base netmaps: " + bases + " for " + changes + " changes");
@@ -63,13 +64,13 @@ class PublishedNetmapTest {
 
     @Test
     void laggingNodeGetsDeltasAcrossNewBase() {
-        PublishedNetmap published = PublishedNetmap.of(TestNetmaps.mesh(1, 10), TestNetmaps.SIGNER);
+        PublishedNetmap published = PublishedNetmap.of(mesh(1, 10), SIGNER);
         long revision = 1;
         for (int bases = 0; bases < 3; bases++) {
             String base = published.signed().base();
             while (published.signed().base().equals(base)) {
                 revision++;
-                published = published.next(TestNetmaps.mesh(revision, 10 + (int) revision), TestNetmaps.SIGNER);
+                published = published.next(mesh(revision, 10 + (int) revision), SIGNER);
             }
         }
         assertEquals(0, published.signed().deltas().size());
@@ -85,11 +86,10 @@ class PublishedNetmapTest {
 
     @Test
     void newSignerStartsNewBase() {
-        PublishedNetmap published = PublishedNetmap.of(TestNetmaps.mesh(1, 10), TestNetmaps.SIGNER)
-                .next(TestNetmaps.mesh(2, 11), TestNetmaps.SIGNER);
+        PublishedNetmap published = PublishedNetmap.of(mesh(1, 10), SIGNER).next(mesh(2, 11), SIGNER);
         NetmapSigner second = TestNetmaps.signer(TestNetmaps.CLUSTER, 2, TestNetmaps.CA);
 
-        PublishedNetmap restarted = published.next(TestNetmaps.mesh(3, 12), second);
+        PublishedNetmap restarted = published.next(mesh(3, 12), second);
 
         assertEquals(0, restarted.signed().deltas().size());
         assertNull(restarted.nextDelta(stateVersion(2)));
@@ -98,27 +98,22 @@ class PublishedNetmapTest {
 
     @Test
     void signsFullNetmapOnDemand() {
-        PublishedNetmap published = PublishedNetmap.of(TestNetmaps.mesh(1, 10), TestNetmaps.SIGNER)
-                .next(TestNetmaps.mesh(2, 11), TestNetmaps.SIGNER);
+        PublishedNetmap published = PublishedNetmap.of(mesh(1, 10), SIGNER).next(mesh(2, 11), SIGNER);
 
         PublishedNetmap rebased = published.rebase();
 
-        assertEquals(
-                TestNetmaps.mesh(2, 11),
-                TestNetmaps.verifier().verify(rebased.signed().base()));
+        assertEquals(mesh(2, 11), TestNetmaps.verifier().verify(rebased.signed().base()));
         assertSame(rebased, rebased.rebase());
         assertNotNull(rebased.nextDelta(stateVersion(1)));
     }
 
     @Test
     void knowsDigestsOfRetainedRevisions() {
-        PublishedNetmap published = PublishedNetmap.of(TestNetmaps.mesh(1, 10), TestNetmaps.SIGNER)
-                .next(TestNetmaps.mesh(3, 11), TestNetmaps.SIGNER)
-                .next(TestNetmaps.mesh(7, 12), TestNetmaps.SIGNER);
+        PublishedNetmap published = PublishedNetmap.of(mesh(1, 10), SIGNER)
+                .next(mesh(3, 11), SIGNER)
+                .next(mesh(7, 12), SIGNER);
 
-        assertEquals(
-                Optional.of(NetmapWithDigest.of(TestNetmaps.mesh(3, 11)).digest()),
-                published.digestAt(new Revision(3)));
+        assertEquals(Optional.of(NetmapWithDigest.of(mesh(3, 11)).digest()), published.digestAt(new Revision(3)));
         assertEquals(Optional.empty(), published.digestAt(new Revision(5)));
         assertEquals(Optional.of(published.digest()), published.digestAt(new Revision(7)));
         assertEquals(Optional.of(published.digest()), published.digestAt(new Revision(9)));

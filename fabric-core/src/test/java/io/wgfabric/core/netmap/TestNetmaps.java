@@ -32,21 +32,15 @@ public final class TestNetmaps {
 
     static NetmapSigner signer(ClusterId cluster, int generation, CertificateAuthority ca) {
         KeyPair keyPair = KeyPairs.generateEd25519();
-        return new NetmapSigner(
-                keyPair.getPrivate(),
-                ca.issueNetmapSigner(cluster, generation, keyPair.getPublic(), NOW),
-                ca.certificate());
+        var certificate = ca.issueNetmapSigner(cluster, generation, keyPair.getPublic(), NOW);
+        return new NetmapSigner(keyPair.getPrivate(), certificate, ca.certificate());
     }
 
     static NetmapVerifier verifier() {
         return new NetmapVerifier(CLUSTER, () -> TrustBundle.of(CA.certificate()), () -> NOW);
     }
 
-    /**
-     * Creates a netmap member for tests.
-     *
-     * @param version varies the member's keys
-     */
+    /** Creates a netmap member whose keys depend on its number and on {@code version}. */
     static Member member(int number, int version) {
         return new Member(
                 NodeId.of(number),
@@ -71,13 +65,9 @@ public final class TestNetmaps {
     }
 
     static Netmap netmap(long revision, Stream<Member> members) {
-        return new Netmap(
-                CLUSTER,
-                1,
-                new Revision(revision),
-                Netmap.DEFAULT_MTU,
-                List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77:1::/48")),
-                members.sorted(Comparator.comparing(Member::id)).toList());
+        List<Prefix> pools = List.of(Prefix.parse("100.64.0.0/16"), Prefix.parse("fd77:1::/48"));
+        List<Member> sorted = members.sorted(Comparator.comparing(Member::id)).toList();
+        return new Netmap(CLUSTER, 1, new Revision(revision), Netmap.DEFAULT_MTU, pools, sorted);
     }
 
     /** Returns a full-mesh netmap with the given number of members. */

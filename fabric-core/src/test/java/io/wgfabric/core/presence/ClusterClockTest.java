@@ -1,5 +1,6 @@
 package io.wgfabric.core.presence;
 
+import static io.wgfabric.core.Stubs.stub;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLog;
-import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,14 +38,13 @@ class ClusterClockTest {
             RaftMemberStatus status =
                     new RaftMemberStatus(id, RaftMemberStatus.Role.FOLLOWER, "m1", 1, 1, 1, voters, Set.copyOf(voters));
             InMemoryReplicatedLog delegate = new InMemoryReplicatedLog();
-            ReplicatedLog log = (ReplicatedLog) Proxy.newProxyInstance(
-                    getClass().getClassLoader(), new Class<?>[] {ReplicatedLog.class}, (proxy, method, arguments) -> {
-                        if (method.getName().equals("broadcast")) {
-                            deliver(id, (byte[]) arguments[0]);
-                            return null;
-                        }
-                        return method.getName().equals("status") ? status : method.invoke(delegate, arguments);
-                    });
+            ReplicatedLog log = stub(ReplicatedLog.class, (proxy, method, arguments) -> {
+                if (method.getName().equals("broadcast")) {
+                    deliver(id, (byte[]) arguments[0]);
+                    return null;
+                }
+                return method.getName().equals("status") ? status : method.invoke(delegate, arguments);
+            });
             clocks.put(id, new ClusterClock(() -> now.plus(skew(id)), () -> now, log));
         }
     }
@@ -95,11 +94,7 @@ class ClusterClockTest {
         assertEquals(Optional.of(Duration.ofDays(2)), clock("m2").skew());
     }
 
-    /**
-     * Verifies that the time used for certificates stays within the range of a majority of manager clocks. With two
-     * managers, each must use its own clock. Otherwise the correct one would issue itself an already expired
-     * certificate.
-     */
+    /** With two managers, each must use its own clock, or the correct one would issue itself an expired certificate. */
     @Test
     void certificateTimeIsClampedToMajorityRange() {
         createManagers(2);

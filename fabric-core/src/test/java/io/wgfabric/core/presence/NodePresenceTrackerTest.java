@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.core.log.InMemoryReplicatedLog;
+import io.wgfabric.core.presence.NodePresenceTracker.Status;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,11 +27,11 @@ class NodePresenceTrackerTest {
     @Test
     void silentNodeBecomesSuspectThenOffline() {
         presence.recordHeartbeat(NODE, heartbeat(1));
-        assertEquals(NodePresenceTracker.Status.ONLINE, presence.status(NODE));
+        assertEquals(Status.ONLINE, presence.status(NODE));
         now = now.plus(NodePresenceTracker.SUSPECT_AFTER);
-        assertEquals(NodePresenceTracker.Status.SUSPECT, presence.status(NODE));
+        assertEquals(Status.SUSPECT, presence.status(NODE));
         now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
-        assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(NODE));
+        assertEquals(Status.OFFLINE, presence.status(NODE));
     }
 
     @Test
@@ -40,14 +40,13 @@ class NodePresenceTrackerTest {
         assertEquals(
                 Optional.empty(), presence.last(NODE), "a liveness signal before the first heartbeat must be ignored");
         presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
-        presence.gossip(new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> {}));
+        presence.gossip(DatagramCapturingLog.create(datagram -> {}));
         Instant first = now;
         now = now.plusSeconds(10);
         presence.confirmAlive(NODE, Duration.ofSeconds(1));
         presence.confirmAlive(NODE, Duration.ofSeconds(5));
         NodePresenceTracker other = new NodePresenceTracker(clock);
-        presence.gossip(
-                new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> other.onGossip("m1", datagram)));
+        presence.gossip(DatagramCapturingLog.create(datagram -> other.onGossip("m1", datagram)));
 
         assertEquals(
                 new NodePresenceTracker.LastHeartbeat(now.minusSeconds(1), first, "m1", "192.0.2.7", heartbeat(7)),
@@ -56,21 +55,20 @@ class NodePresenceTrackerTest {
 
     @Test
     void newManagerWaitsBeforeMarkingNodesOffline() {
-        assertEquals(NodePresenceTracker.Status.SUSPECT, presence.status(NODE));
+        assertEquals(Status.SUSPECT, presence.status(NODE));
         now = now.plus(NodePresenceTracker.OFFLINE_AFTER).minusMillis(1);
-        assertEquals(NodePresenceTracker.Status.SUSPECT, presence.status(NODE));
+        assertEquals(Status.SUSPECT, presence.status(NODE));
         now = now.plusMillis(1);
-        assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(NODE));
+        assertEquals(Status.OFFLINE, presence.status(NODE));
     }
 
     @Test
     void gossipPreservesHeartbeatAge() {
         NodePresenceTracker other = new NodePresenceTracker(clock);
         byte[][] sent = new byte[1][];
-        InMemoryReplicatedLog log = new InMemoryReplicatedLog();
         presence.recordHeartbeat(NODE, "192.0.2.7", heartbeat(7));
         now = now.plusSeconds(2);
-        presence.gossip(new DatagramCapturingLog(log, datagram -> sent[0] = datagram));
+        presence.gossip(DatagramCapturingLog.create(datagram -> sent[0] = datagram));
         other.onGossip("m1", sent[0]);
         assertEquals(now.minusSeconds(2), other.last(NODE).orElseThrow().at());
         assertEquals(new Revision(7), other.last(NODE).orElseThrow().heartbeat().settled());
@@ -83,7 +81,7 @@ class NodePresenceTrackerTest {
         byte[][] sent = new byte[1][];
         presence.recordHeartbeat(NODE, heartbeat(1));
         now = now.plus(Duration.ofSeconds(3));
-        presence.gossip(new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> sent[0] = datagram));
+        presence.gossip(DatagramCapturingLog.create(datagram -> sent[0] = datagram));
         other.recordHeartbeat(NODE, heartbeat(2));
         other.onGossip("m1", sent[0]);
         assertEquals(new Revision(2), other.last(NODE).orElseThrow().heartbeat().settled());
@@ -95,14 +93,13 @@ class NodePresenceTrackerTest {
         assertTrue(presence.last(NODE).isEmpty());
     }
 
-    /** Two connected managers whose clocks differ by an hour. */
+    /** Two managers that exchange heartbeats and whose clocks differ by an hour. */
     private final class SkewedManagers {
         private final NodePresenceTracker sender = presence;
         private final NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3600));
 
         void gossip() {
-            sender.gossip(new DatagramCapturingLog(
-                    new InMemoryReplicatedLog(), datagram -> receiver.onGossip("m1", datagram)));
+            sender.gossip(DatagramCapturingLog.create(datagram -> receiver.onGossip("m1", datagram)));
         }
     }
 
@@ -112,13 +109,13 @@ class NodePresenceTrackerTest {
         presence.recordHeartbeat(NODE, heartbeat(1));
         Instant disconnectedAt = now;
         managers.gossip();
-        assertEquals(NodePresenceTracker.Status.ONLINE, managers.receiver.status(NODE));
-        while (managers.receiver.status(NODE) != NodePresenceTracker.Status.OFFLINE) {
+        assertEquals(Status.ONLINE, managers.receiver.status(NODE));
+        while (managers.receiver.status(NODE) != Status.OFFLINE) {
             now = now.plusMillis(250);
             managers.gossip();
             assertTrue(now.isBefore(disconnectedAt.plusSeconds(15)), "node must be offline within 15 s");
         }
-        assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(NODE));
+        assertEquals(Status.OFFLINE, presence.status(NODE));
         assertEquals("m1", managers.receiver.last(NODE).orElseThrow().by());
     }
 
@@ -128,20 +125,18 @@ class NodePresenceTrackerTest {
         now = now.plusSeconds(3);
         presence.recordHeartbeat(NODE, heartbeat(2));
         Instant last = now;
-        presence.gossip(new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> {}));
+        presence.gossip(DatagramCapturingLog.create(datagram -> {}));
         now = now.plusSeconds(60);
         NodePresenceTracker restarted = new NodePresenceTracker(clock);
-        assertEquals(NodePresenceTracker.Status.SUSPECT, restarted.status(NODE));
+        assertEquals(Status.SUSPECT, restarted.status(NODE));
 
-        restarted.gossip(
-                new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> presence.onGossip("m2", datagram)));
-        presence.gossip(
-                new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> restarted.onGossip("m1", datagram)));
+        restarted.gossip(DatagramCapturingLog.create(datagram -> presence.onGossip("m2", datagram)));
+        presence.gossip(DatagramCapturingLog.create(datagram -> restarted.onGossip("m1", datagram)));
 
         NodePresenceTracker.LastHeartbeat lastHeartbeat = restarted.last(NODE).orElseThrow();
         assertEquals(last, lastHeartbeat.at());
         assertEquals(last.minusSeconds(3), lastHeartbeat.since());
-        assertEquals(NodePresenceTracker.Status.OFFLINE, restarted.status(NODE));
+        assertEquals(Status.OFFLINE, restarted.status(NODE));
     }
 
     @Test
@@ -149,8 +144,7 @@ class NodePresenceTrackerTest {
         NodePresenceTracker other = new NodePresenceTracker(clock);
         Instant start = now;
         presence.recordHeartbeat(NODE, heartbeat(1));
-        presence.gossip(
-                new DatagramCapturingLog(new InMemoryReplicatedLog(), datagram -> other.onGossip("m1", datagram)));
+        presence.gossip(DatagramCapturingLog.create(datagram -> other.onGossip("m1", datagram)));
         now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
         other.recordHeartbeat(NODE, heartbeat(1));
         assertEquals(start, other.last(NODE).orElseThrow().since());
@@ -163,13 +157,10 @@ class NodePresenceTrackerTest {
     @Test
     void newNodeIsNotImmediatelyOffline() {
         now = now.plusSeconds(3600);
-        assertEquals(NodePresenceTracker.Status.SUSPECT, presence.status(NODE));
+        assertEquals(Status.SUSPECT, presence.status(NODE));
         now = now.plus(NodePresenceTracker.OFFLINE_AFTER);
-        assertEquals(NodePresenceTracker.Status.OFFLINE, presence.status(NODE));
+        assertEquals(Status.OFFLINE, presence.status(NODE));
         presence.retain(node -> false);
-        assertEquals(
-                NodePresenceTracker.Status.SUSPECT,
-                presence.status(NODE),
-                "a new node with the same ID must start as suspect");
+        assertEquals(Status.SUSPECT, presence.status(NODE), "a new node with the same ID must start as suspect");
     }
 }

@@ -1,12 +1,13 @@
 package io.wgfabric.core.presence;
 
+import static io.wgfabric.api.node.TunnelReport.direct;
+import static io.wgfabric.api.node.TunnelReport.relayed;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.TunnelReport;
-import io.wgfabric.core.log.InMemoryReplicatedLog;
 import io.wgfabric.core.log.ReplicatedLog;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.Instant;
@@ -34,16 +35,13 @@ class TunnelReportTableTest {
 
     @Test
     void mergesPartialReportsAndAgesHandshakes() {
-        report(ONE, TunnelReport.direct(TWO, 10L), TunnelReport.relayed(NodeId.of(3), HUB));
+        report(ONE, direct(TWO, 10L), relayed(NodeId.of(3), HUB));
         now = now.plusSeconds(3);
-        report(ONE, TunnelReport.direct(NodeId.of(4), null));
+        report(ONE, direct(NodeId.of(4), null));
         now = now.plusSeconds(2);
 
         assertEquals(
-                List.of(
-                        TunnelReport.direct(TWO, 15L),
-                        TunnelReport.relayed(NodeId.of(3), HUB),
-                        TunnelReport.direct(NodeId.of(4), null)),
+                List.of(direct(TWO, 15L), relayed(NodeId.of(3), HUB), direct(NodeId.of(4), null)),
                 table.reportsOf(ONE, now));
         assertEquals(List.of(), table.reportsOf(TWO, now), "a peer that sent no reports must have none");
     }
@@ -52,38 +50,35 @@ class TunnelReportTableTest {
     void newerReportWinsRegardlessOfArrivalOrder() {
         Instant before = now;
         now = now.plusSeconds(6);
-        report(ONE, TunnelReport.relayed(TWO, HUB));
-        table.record(ONE, before, List.of(TunnelReport.direct(TWO, 1L)), id -> true);
+        report(ONE, relayed(TWO, HUB));
+        table.record(ONE, before, List.of(direct(TWO, 1L)), id -> true);
 
-        assertEquals(List.of(TunnelReport.relayed(TWO, HUB)), table.reportsOf(ONE, now));
+        assertEquals(List.of(relayed(TWO, HUB)), table.reportsOf(ONE, now));
     }
 
     @Test
     void expiresPairThatIsNoLongerReported() {
-        report(ONE, TunnelReport.direct(TWO, 1L), TunnelReport.direct(HUB, 1L));
+        report(ONE, direct(TWO, 1L), direct(HUB, 1L));
         Instant muchLater = now.plusSeconds(600);
         assertEquals(2, table.reportsOf(ONE, muchLater).size(), "a silent node's last reports must be retained");
         now = now.plusSeconds(600);
-        report(ONE, TunnelReport.direct(HUB, 1L));
+        report(ONE, direct(HUB, 1L));
 
-        assertEquals(List.of(TunnelReport.direct(HUB, 1L)), table.reportsOf(ONE, now));
+        assertEquals(List.of(direct(HUB, 1L)), table.reportsOf(ONE, now));
     }
 
     @Test
     void ignoresReportsAboutUnknownNodes() {
-        table.record(
-                ONE,
-                now,
-                List.of(TunnelReport.direct(TWO, 1L), TunnelReport.relayed(HUB, TWO), TunnelReport.direct(HUB, 2L)),
-                HUB::equals);
+        List<TunnelReport> reports = List.of(direct(TWO, 1L), relayed(HUB, TWO), direct(HUB, 2L));
+        table.record(ONE, now, reports, HUB::equals);
 
-        assertEquals(List.of(TunnelReport.direct(HUB, 2L)), table.reportsOf(ONE, now));
+        assertEquals(List.of(direct(HUB, 2L)), table.reportsOf(ONE, now));
     }
 
     @Test
     void reusedIndexDoesNotInheritReports() {
-        report(ONE, TunnelReport.direct(TWO, 1L), TunnelReport.relayed(HUB, TWO));
-        report(TWO, TunnelReport.direct(ONE, 1L));
+        report(ONE, direct(TWO, 1L), relayed(HUB, TWO));
+        report(TWO, direct(ONE, 1L));
         table.retain(node -> !node.equals(TWO));
         NodeId next = NodeId.of(5);
         report(next);
@@ -91,14 +86,14 @@ class TunnelReportTableTest {
         assertEquals(List.of(), table.reportsOf(ONE, now));
         assertEquals(List.of(), table.reportsOf(TWO, now));
         assertEquals(List.of(), table.reportsOf(next, now));
-        report(ONE, TunnelReport.direct(next, 4L));
-        assertEquals(List.of(TunnelReport.direct(next, 4L)), table.reportsOf(ONE, now));
+        report(ONE, direct(next, 4L));
+        assertEquals(List.of(direct(next, 4L)), table.reportsOf(ONE, now));
     }
 
     @Test
     void ignoresNodesBeyondCapacity() {
         for (long number = 0; number <= TunnelReportTable.MAX_NODES; number++) {
-            report(NodeId.of(number), TunnelReport.direct(NodeId.of(number + 1), 1L));
+            report(NodeId.of(number), direct(NodeId.of(number + 1), 1L));
         }
         assertEquals(
                 1,
@@ -112,14 +107,14 @@ class TunnelReportTableTest {
         NodePresenceTracker sender = new NodePresenceTracker(() -> now);
         NodePresenceTracker receiver = new NodePresenceTracker(() -> now.plusSeconds(3_600));
         List<byte[]> sent = new ArrayList<>();
-        ReplicatedLog log = new DatagramCapturingLog(new InMemoryReplicatedLog(), sent::add);
+        ReplicatedLog log = DatagramCapturingLog.create(sent::add);
         sender.recordHeartbeat(TWO, heartbeat());
-        sender.recordHeartbeat(ONE, heartbeat(TunnelReport.direct(TWO, 7L), TunnelReport.direct(NodeId.of(77), 7L)));
+        sender.recordHeartbeat(ONE, heartbeat(direct(TWO, 7L), direct(NodeId.of(77), 7L)));
         now = now.plusSeconds(2);
         sender.gossip(log);
         sent.forEach(datagram -> receiver.onGossip("m1", datagram));
 
-        assertEquals(List.of(TunnelReport.direct(TWO, 9L)), sender.pairs(ONE));
+        assertEquals(List.of(direct(TWO, 9L)), sender.pairs(ONE));
         assertEquals(sender.pairs(ONE), receiver.pairs(ONE));
         sent.clear();
         sender.gossip(log);
@@ -132,12 +127,12 @@ class TunnelReportTableTest {
     void gossipForThousandNodesFitsDatagramLimit() {
         NodePresenceTracker sender = new NodePresenceTracker(() -> now);
         TunnelReport[] maxReports = LongStream.range(0, Heartbeat.MAX_PAIRS)
-                .mapToObj(number -> TunnelReport.relayed(NodeId.of(number), NodeId.of(1_000)))
+                .mapToObj(number -> relayed(NodeId.of(number), NodeId.of(1_000)))
                 .toArray(TunnelReport[]::new);
         LongStream.range(1_000, 2_000)
                 .forEach(number -> sender.recordHeartbeat(NodeId.of(number), heartbeat(maxReports)));
         List<byte[]> sent = new ArrayList<>();
-        sender.gossip(new DatagramCapturingLog(new InMemoryReplicatedLog(), sent::add));
+        sender.gossip(DatagramCapturingLog.create(sent::add));
 
         assertTrue(sent.stream().allMatch(datagram -> datagram.length <= ReplicatedLog.MAX_DATAGRAM_BYTES));
         assertEquals(2, sent.stream().filter(datagram -> datagram[0] == '{').count());

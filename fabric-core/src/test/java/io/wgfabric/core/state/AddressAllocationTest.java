@@ -7,20 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Rejection.Reason;
-import io.wgfabric.api.common.Bytes;
-import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.api.net.Prefix;
-import io.wgfabric.api.security.Operator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -49,7 +43,7 @@ class AddressAllocationTest {
         machine.join(token, 1).orThrow();
         machine.join(token, 2).orThrow();
         Address freed = machine.node(1).addresses().get(0);
-        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "gone")).orThrow();
+        machine.commit(new Command.RemoveNode(NodeId.of(1), "gone"));
         assertEquals(Reason.POOL_EXHAUSTED, reasonOf(machine.join(token, 3)));
 
         machine.now = machine.now.plus(Limits.ADDRESS_COOL_DOWN);
@@ -63,7 +57,7 @@ class AddressAllocationTest {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
         TokenId token = machine.token(1, Role.PEER, 0);
         machine.join(token, 1).orThrow();
-        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "gone")).orThrow();
+        machine.commit(new Command.RemoveNode(NodeId.of(1), "gone"));
         machine.join(token, 2).orThrow();
         assertEquals(Address.parse("10.0.0.2"), machine.node(2).addresses().get(0));
     }
@@ -71,23 +65,6 @@ class AddressAllocationTest {
     @ParameterizedTest
     @ValueSource(strings = {"8.8.8.0/24", "10.0.0.0/7", "10.0.0.0/31", "2001:db8::/64", "fd00::/32", "fc00::/64"})
     void rejectsPublicOrWronglySizedPool(String pool) {
-        TestStateMachine machine = new TestStateMachine();
-        assertEquals(
-                Reason.INVALID,
-                reasonOf(machine.apply(
-                        SYSTEM,
-                        new InternalCommand.BootstrapCluster(
-                                ClusterId.of(1),
-                                List.of(Prefix.of(
-                                        Address.parse(pool.substring(0, pool.indexOf('/'))),
-                                        Integer.parseInt(pool.substring(pool.indexOf('/') + 1)))),
-                                Bytes.of(new byte[1]),
-                                new TreeMap<>(),
-                                new TreeMap<>(),
-                                new Operator(
-                                        OperatorId.of(1),
-                                        "admin",
-                                        Operator.AccessLevel.ADMIN,
-                                        Bytes.of(new byte[32]))))));
+        new TestStateMachine().assertRejects(Reason.INVALID, SYSTEM, TestStateMachine.bootstrap(pool));
     }
 }

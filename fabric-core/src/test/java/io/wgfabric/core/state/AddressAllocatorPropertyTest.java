@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.TokenId;
@@ -30,12 +31,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.pcollections.TreePMap;
 
-/** Applies long random sequences of operations to the address allocator and compares it with a brute-force model. */
+/** Compares the address allocator with a brute-force model over long random sequences of operations. */
 class AddressAllocatorPropertyTest {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
     private static final Duration COOL_DOWN = Duration.ofMinutes(30);
 
-    /** The complete state of one address in the reference model. */
+    private final ReferenceAllocator model = new ReferenceAllocator();
+    private final List<Address> leased = new ArrayList<>();
+    private AddressAllocator allocator = AddressAllocator.empty();
+    private Instant now = START;
+
     private static final class AddressEntry {
         @Nullable NodeId holder;
 
@@ -104,14 +109,10 @@ class AddressAllocatorPropertyTest {
     })
     void matchesReferenceModelAndNeverAllocatesTwice(long seed, String pools, int steps) {
         Random random = new Random(seed);
-        ReferenceAllocator model = new ReferenceAllocator();
         List<Prefix> pendingPools = new ArrayList<>();
         for (String pool : pools.split(" ", -1)) {
             pendingPools.add(Prefix.parse(pool));
         }
-        AddressAllocator allocator = AddressAllocator.empty();
-        List<Address> leased = new ArrayList<>();
-        Instant now = START;
         for (int i = 0; i < steps; i++) {
             String context = "seed " + seed + ", step " + i;
             now = now.plusSeconds(random.nextInt(120));
@@ -125,7 +126,7 @@ class AddressAllocatorPropertyTest {
             switch (random.nextInt(10)) {
                 case 0, 1, 2 -> {
                     if (filling || random.nextInt(3) == 0) {
-                        allocator = allocate(allocator, model, random, now, leased, context);
+                        allocate(random, context);
                     }
                 }
                 case 3, 4 -> {
@@ -138,32 +139,26 @@ class AddressAllocatorPropertyTest {
                         allocator = allocator.release(released, now.plus(COOL_DOWN));
                     }
                 }
-                case 5 -> allocator = reserve(allocator, model, random, now);
-                case 6 -> allocator = unreserve(allocator, model, random);
-                case 7 -> allocator = hold(allocator, model, random, now);
-                case 8 -> allocator = endHold(allocator, model, random);
-                default -> allocator = leaseFixed(allocator, model, random, now, leased, context);
+                case 5 -> reserve(random);
+                case 6 -> unreserve(random);
+                case 7 -> hold(random);
+                case 8 -> endHold(random);
+                default -> leaseFixed(random, context);
             }
             if (i % 500 == 0 || i == steps - 1) {
-                checkInvariants(allocator, model, now, context);
+                checkInvariants(context);
             }
         }
     }
 
-    private static AddressAllocator allocate(
-            AddressAllocator allocator,
-            ReferenceAllocator model,
-            Random random,
-            Instant now,
-            List<Address> leased,
-            String context) {
+    private void allocate(Random random, String context) {
         boolean v4 = random.nextInt(3) > 0;
         NodeId node = NodeId.of(random.nextLong());
         Address expected = model.expected(v4, now);
         Optional<AddressAllocator.Allocation> allocation = allocator.allocate(v4, node, now);
         assertEquals(Optional.ofNullable(expected), allocation.map(AddressAllocator.Allocation::address), context);
         if (allocation.isEmpty()) {
-            return allocator;
+            return;
         }
         Address address = allocation.get().address();
         assertNull(allocator.leases().get(address), context + ": address allocated twice: " + address);
@@ -172,11 +167,11 @@ class AddressAllocatorPropertyTest {
         entry.until = null;
         entry.token = null;
         leased.add(address);
-        return allocation.get().allocator();
+        allocator = allocation.get().allocator();
     }
 
     /** Returns a random address near the start of a pool, where allocations are concentrated. */
-    private static @Nullable Address randomAddress(ReferenceAllocator model, Random random) {
+    private @Nullable Address randomAddress(Random random) {
         if (model.pools.isEmpty()) {
             return null;
         }
@@ -185,70 +180,62 @@ class AddressAllocatorPropertyTest {
         return ReferenceAllocator.isUsable(pool, offset) ? pool.at(offset) : null;
     }
 
-    private static AddressAllocator reserve(
-            AddressAllocator allocator, ReferenceAllocator model, Random random, Instant now) {
-        Address address = randomAddress(model, random);
+    private void reserve(Random random) {
+        Address address = randomAddress(random);
         NodeName name = new NodeName("n" + random.nextInt(60));
         if (address == null
                 || allocator.reservedFor(name, address.isV4()) != null
                 || model.entry(address).owner != null
                 || model.entry(address).token != null) {
-            return allocator;
+            return;
         }
         AddressEntry entry = model.entry(address);
         entry.owner = name;
         if (entry.until != null && !entry.until.isAfter(now)) {
             entry.until = null;
         }
-        return allocator.reserve(address, name, now);
+        allocator = allocator.reserve(address, name, now);
     }
 
-    private static AddressAllocator unreserve(AddressAllocator allocator, ReferenceAllocator model, Random random) {
-        Address address = randomAddress(model, random);
+    private void unreserve(Random random) {
+        Address address = randomAddress(random);
         if (address == null) {
-            return allocator;
+            return;
         }
         model.entry(address).owner = null;
-        return allocator.unreserve(address);
+        allocator = allocator.unreserve(address);
     }
 
-    private static AddressAllocator hold(
-            AddressAllocator allocator, ReferenceAllocator model, Random random, Instant now) {
-        Address address = randomAddress(model, random);
+    private void hold(Random random) {
+        Address address = randomAddress(random);
         TokenId token = TokenId.of(random.nextInt(50));
         if (address == null || allocator.checkAvailable(address, null, token, now) != null) {
-            return allocator;
+            return;
         }
         AddressEntry entry = model.entry(address);
         if (entry.owner == null) {
             entry.until = now.plusSeconds(600);
             entry.token = token;
         }
-        return allocator.holdForToken(address, token, now.plusSeconds(600));
+        allocator = allocator.holdForToken(address, token, now.plusSeconds(600));
     }
 
-    private static AddressAllocator endHold(AddressAllocator allocator, ReferenceAllocator model, Random random) {
-        Address address = randomAddress(model, random);
+    private void endHold(Random random) {
+        Address address = randomAddress(random);
         if (address == null || model.entry(address).owner != null || model.entry(address).until == null) {
-            return allocator;
+            return;
         }
         AddressEntry entry = model.entry(address);
         TokenId token = entry.token;
         entry.until = null;
         entry.token = null;
-        return token == null ? allocator.endCoolDown(address) : allocator.endTokenHold(address, token);
+        allocator = token == null ? allocator.endCoolDown(address) : allocator.endTokenHold(address, token);
     }
 
-    private static AddressAllocator leaseFixed(
-            AddressAllocator allocator,
-            ReferenceAllocator model,
-            Random random,
-            Instant now,
-            List<Address> leased,
-            String context) {
-        Address address = randomAddress(model, random);
+    private void leaseFixed(Random random, String context) {
+        Address address = randomAddress(random);
         if (address == null) {
-            return allocator;
+            return;
         }
         AddressEntry entry = model.entry(address);
         NodeName name = new NodeName("n" + random.nextInt(60));
@@ -261,22 +248,17 @@ class AddressAllocatorPropertyTest {
                                 || (entry.token != null && entry.token.equals(token)));
         assertEquals(available, allocator.checkAvailable(address, name, token, now) == null, context + ": " + address);
         if (!available) {
-            return allocator;
+            return;
         }
         NodeId node = NodeId.of(random.nextLong());
         entry.holder = node;
         entry.until = null;
         entry.token = null;
         leased.add(address);
-        return allocator.lease(address, node);
+        allocator = allocator.lease(address, node);
     }
 
-    /**
-     * Checks that address states match the model, the indexes are consistent, and a restored allocator equals the
-     * original.
-     */
-    private static void checkInvariants(
-            AddressAllocator allocator, ReferenceAllocator model, Instant now, String context) {
+    private void checkInvariants(String context) {
         Set<Address> all = new HashSet<>(model.entries.keySet());
         all.addAll(allocator.leases().keySet());
         all.addAll(allocator.holds().keySet());
@@ -296,12 +278,10 @@ class AddressAllocatorPropertyTest {
             assertEquals(hold != null && entry.owner == null, queued, context);
             assertTrue(entry.isFree() || allocator.isAllocatable(address), context + ": " + address);
         }
-        allocator
-                .reservationsByName()
-                .forEach((owner, address) -> assertEquals(
-                        owner.name(),
-                        Objects.requireNonNull(allocator.reserved().get(address)),
-                        context));
+        allocator.reservationsByName().forEach((owner, address) -> {
+            assertEquals(
+                    owner.name(), Objects.requireNonNull(allocator.reserved().get(address)), context);
+        });
         assertEquals(allocator.reserved().size(), allocator.reservationsByName().size(), context);
         assertEquals(
                 allocator,
@@ -317,39 +297,30 @@ class AddressAllocatorPropertyTest {
             leases = leases.plus(next, NodeId.of(i));
             next = next.next();
         }
-        AddressAllocator allocator = AddressAllocator.restore(
+        allocator = AddressAllocator.restore(
                 List.of(Prefix.parse("10.0.0.0/8")), leases, TreePMap.empty(), TreePMap.empty());
         Address expected = next;
         assertEquals(1, allocator.free().ranges().size());
-        // Each call starts from the same allocator, as after a rejected command. A linear search would take 6 billion
-        // steps.
+        // Each call starts from the same state, as after a rejected command. A linear search takes 6 billion steps.
         assertTimeout(Duration.ofSeconds(30), () -> {
             for (int i = 0; i < 20_000; i++) {
-                assertEquals(
-                        expected,
-                        allocator
-                                .allocate(true, NodeId.of(i), START)
-                                .orElseThrow()
-                                .address());
+                var allocation = allocator.allocate(true, NodeId.of(i), START).orElseThrow();
+                assertEquals(expected, allocation.address());
             }
         });
     }
 
     @Test
     void prefersReleasedAddressesAboveReuseThreshold() {
-        int threshold = io.wgfabric.api.common.Limits.ADDRESS_REUSE_THRESHOLD;
-        AddressAllocator allocator = AddressAllocator.of(List.of(Prefix.parse("fd00::/64")));
+        int threshold = Limits.ADDRESS_REUSE_THRESHOLD;
+        allocator = AddressAllocator.of(List.of(Prefix.parse("fd00::/64")));
         for (int i = 0; i <= threshold; i++) {
             AddressAllocator.Allocation allocation =
                     allocator.allocate(false, NodeId.of(i), START).orElseThrow();
             allocator = allocation.allocator().release(allocation.address(), START.plusSeconds(i));
         }
         assertEquals(threshold + 1, allocator.holds().size());
-        assertEquals(
-                Address.parse("fd00::1"),
-                allocator
-                        .allocate(false, NodeId.of(1), START.plusSeconds(1))
-                        .orElseThrow()
-                        .address());
+        var reused = allocator.allocate(false, NodeId.of(1), START.plusSeconds(1));
+        assertEquals(Address.parse("fd00::1"), reused.orElseThrow().address());
     }
 }

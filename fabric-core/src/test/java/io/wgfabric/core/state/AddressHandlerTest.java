@@ -1,15 +1,17 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.TestStateMachine.ADMIN;
 import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.messageOf;
 import static io.wgfabric.core.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Rejection.Reason;
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -26,6 +28,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,15 +37,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests adding pools, reserving and releasing addresses, and the related rejection messages. */
 class AddressHandlerTest {
-    private static final Actor ADMIN =
-            new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
 
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/28");
     private TokenId token = TokenId.of(1);
 
     @BeforeEach
     void setUp() {
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(2)).orThrow();
+        machine.raiseLevel(2);
         token = machine.token(1, Role.PEER, 0);
     }
 
@@ -71,12 +72,8 @@ class AddressHandlerTest {
         return new StateView(machine.state).address(Address.parse(address)).orElseThrow();
     }
 
-    private static String messageOf(Outcome outcome) {
-        return assertInstanceOf(Outcome.Rejected.class, outcome).rejection().message();
-    }
-
     private static List<Address> addresses(String... addresses) {
-        return java.util.Arrays.stream(addresses).map(Address::parse).toList();
+        return Stream.of(addresses).map(Address::parse).toList();
     }
 
     @Test
@@ -136,14 +133,8 @@ class AddressHandlerTest {
     @ParameterizedTest
     @EnumSource(Operator.AccessLevel.class)
     void poolsRequireAdminAndReservationsRequireOperator(Operator.AccessLevel access) {
-        machine.state = TestStates.with(
-                machine.state,
-                new Operator(
-                        OperatorId.of(9),
-                        "other",
-                        access,
-                        Objects.requireNonNull(machine.state.operators().get(OperatorId.of(1)))
-                                .secretHash()));
+        machine.state =
+                TestStates.with(machine.state, new Operator(OperatorId.of(9), "other", access, Bytes.of(new byte[32])));
         Actor actor = new Actor(Actor.Kind.OPERATOR, OperatorId.of(9).text(), "");
 
         boolean added =
@@ -253,11 +244,8 @@ class AddressHandlerTest {
     @Test
     void removedEphemeralNodeReleasesItsAddress() {
         TokenId ephemeralToken = TokenId.of(2);
-        machine.apply(
-                        SYSTEM,
-                        new InternalCommand.CreateToken(
-                                ephemeralToken, Role.PEER, null, Duration.ofHours(1), 0, new TreeSet<>(), null, true))
-                .orThrow();
+        machine.commit(new InternalCommand.CreateToken(
+                ephemeralToken, Role.PEER, null, Duration.ofHours(1), 0, new TreeSet<>(), null, true));
         machine.join(ephemeralToken, 1).orThrow();
         remove(1).orThrow();
 
@@ -266,30 +254,26 @@ class AddressHandlerTest {
 
     @Test
     void tokenHoldsFixedAddressUntilItsNodeJoins() {
-        machine.apply(SYSTEM, machine.createTokenWithAddress(2, Address.parse("10.0.0.1")))
-                .orThrow();
+        machine.commit(machine.createTokenWithAddress(2, Address.parse("10.0.0.1")));
         assertEquals(AddressStatus.State.HELD, status("10.0.0.1").state());
         assertEquals(TokenId.of(2), status("10.0.0.1").token());
 
         assertEquals(addresses("10.0.0.2"), join(1));
         assertEquals(Reason.ADDRESS_TAKEN, reasonOf(reserve("10.0.0.1", "node3")));
         assertEquals(Reason.ADDRESS_TAKEN, reasonOf(release("10.0.0.1")));
-        assertEquals(
-                Reason.ADDRESS_TAKEN,
-                reasonOf(machine.apply(SYSTEM, machine.createTokenWithAddress(3, Address.parse("10.0.0.1")))));
+        machine.assertRejects(
+                Reason.ADDRESS_TAKEN, SYSTEM, machine.createTokenWithAddress(3, Address.parse("10.0.0.1")));
         machine.join(TokenId.of(2), 5).orThrow();
         assertEquals(addresses("10.0.0.1"), machine.node(5).addresses());
     }
 
     @Test
     void fixedAddressIsFreeOnceItsTokenIsRevokedOrExpired() {
-        machine.apply(SYSTEM, machine.createTokenWithAddress(2, Address.parse("10.0.0.1")))
-                .orThrow();
-        machine.apply(SYSTEM, new Command.RevokeToken(TokenId.of(2), false)).orThrow();
+        machine.commit(machine.createTokenWithAddress(2, Address.parse("10.0.0.1")));
+        machine.commit(new Command.RevokeToken(TokenId.of(2), false));
         assertEquals(addresses("10.0.0.1"), join(1));
 
-        machine.apply(SYSTEM, machine.createTokenWithAddress(3, Address.parse("10.0.0.2")))
-                .orThrow();
+        machine.commit(machine.createTokenWithAddress(3, Address.parse("10.0.0.2")));
         machine.now = machine.now.plus(Duration.ofHours(1));
         TokenId newToken = machine.token(4, Role.PEER, 0);
         assertEquals(AddressStatus.State.FREE, status("10.0.0.2").state());
@@ -302,8 +286,7 @@ class AddressHandlerTest {
     @Test
     void tokenWithReservedAddressAdmitsOnlyNamedNode() {
         reserve("10.0.0.5", "node5").orThrow();
-        machine.apply(SYSTEM, machine.createTokenWithAddress(2, Address.parse("10.0.0.5")))
-                .orThrow();
+        machine.commit(machine.createTokenWithAddress(2, Address.parse("10.0.0.5")));
 
         assertEquals(Reason.ADDRESS_TAKEN, reasonOf(machine.join(TokenId.of(2), 6)));
         machine.join(TokenId.of(2), 5).orThrow();
@@ -335,8 +318,6 @@ class AddressHandlerTest {
     @Test
     void addPoolRequiresFeatureLevelTwo() {
         TestStateMachine levelOneMachine = TestStateMachine.bootstrapped("10.0.0.0/28");
-        assertEquals(
-                Reason.LEVEL_TOO_LOW,
-                reasonOf(levelOneMachine.apply(ADMIN, new Command.AddPool(Prefix.parse("10.1.0.0/28")))));
+        levelOneMachine.assertRejects(Reason.LEVEL_TOO_LOW, ADMIN, new Command.AddPool(Prefix.parse("10.1.0.0/28")));
     }
 }

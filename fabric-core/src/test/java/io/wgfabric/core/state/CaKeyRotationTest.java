@@ -12,7 +12,6 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.SigningKeyType;
-import io.wgfabric.core.state.InternalCommand.RaiseLevel;
 import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
 import io.wgfabric.core.state.InternalCommand.UseSigningKey;
 import java.util.Objects;
@@ -31,7 +30,7 @@ class CaKeyRotationTest {
 
     @BeforeEach
     void setUp() {
-        machine.apply(SYSTEM, new RaiseLevel(2)).orThrow();
+        machine.raiseLevel(2);
     }
 
     private static RotateSigningKey rotation(int generation) {
@@ -63,16 +62,16 @@ class CaKeyRotationTest {
     @Test
     void activatingNewCaReplacesNetmapSignerCertificate() {
         Bytes oldCaCert = cluster().caCertificate();
-        machine.apply(SYSTEM, rotation(2)).orThrow();
+        machine.commit(rotation(2));
         assertEquals(NEW_CA_CERT, publicKey("authority-key-2"));
         assertEquals(CROSS_CERT, publicKey("authority-cross-2"));
         assertNotEquals(SIGNER_CERT, publicKey("config-key"));
 
-        machine.apply(SYSTEM, activate(SigningKeyType.AUTHORITY, 2)).orThrow();
+        machine.commit(activate(SigningKeyType.AUTHORITY, 2));
         assertEquals(SIGNER_CERT, publicKey("config-key"));
         assertEquals(oldCaCert, cluster().caCertificate());
 
-        machine.apply(SYSTEM, retire(SigningKeyType.AUTHORITY, 1)).orThrow();
+        machine.commit(retire(SigningKeyType.AUTHORITY, 1));
         assertEquals(NEW_CA_CERT, cluster().caCertificate());
         assertEquals(
                 "[config-key]", machine.state.keyring().publicKeys().keySet().toString());
@@ -82,54 +81,44 @@ class CaKeyRotationTest {
 
     @Test
     void caRotationCertifiesCurrentNetmapKeyGeneration() {
-        machine.apply(SYSTEM, rotation(SigningKeyType.CONFIG, 2, null, null)).orThrow();
-        machine.apply(SYSTEM, activate(SigningKeyType.CONFIG, 2)).orThrow();
-        machine.apply(SYSTEM, retire(SigningKeyType.CONFIG, 1)).orThrow();
+        machine.commit(rotation(SigningKeyType.CONFIG, 2, null, null));
+        machine.commit(activate(SigningKeyType.CONFIG, 2));
+        machine.commit(retire(SigningKeyType.CONFIG, 1));
         RotateSigningKey stale = rotation(2);
         assertEquals(
                 Reason.SIGNING_KEY_OUTDATED,
                 reasonOf(machine.apply(SYSTEM, stale)),
                 "a certificate for the previous netmap key must be rejected");
-        machine.apply(
-                        SYSTEM,
-                        new RotateSigningKey(
-                                stale.key(),
-                                2,
-                                stale.sealing(),
-                                stale.secret(),
-                                stale.publicKey(),
-                                CROSS_CERT,
-                                SIGNER_CERT,
-                                2))
-                .orThrow();
-        machine.apply(SYSTEM, activate(SigningKeyType.AUTHORITY, 2)).orThrow();
+        machine.commit(new RotateSigningKey(
+                stale.key(), 2, stale.sealing(), stale.secret(), stale.publicKey(), CROSS_CERT, SIGNER_CERT, 2));
+        machine.commit(activate(SigningKeyType.AUTHORITY, 2));
 
         assertEquals(SIGNER_CERT, publicKey("config-key-2"));
     }
 
     @Test
     void rejectsConcurrentCaAndNetmapKeyRotation() {
-        machine.apply(SYSTEM, rotation(2)).orThrow();
+        machine.commit(rotation(2));
         RotateSigningKey config = rotation(SigningKeyType.CONFIG, 2, null, null);
-        assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, config)));
-        machine.apply(SYSTEM, activate(SigningKeyType.AUTHORITY, 2)).orThrow();
-        assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, config)));
-        machine.apply(SYSTEM, retire(SigningKeyType.AUTHORITY, 1)).orThrow();
-        machine.apply(SYSTEM, config).orThrow();
-        assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, rotation(3))));
-        machine.apply(SYSTEM, rotation(SigningKeyType.TOKEN, 2, null, null)).orThrow();
+        machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, config);
+        machine.commit(activate(SigningKeyType.AUTHORITY, 2));
+        machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, config);
+        machine.commit(retire(SigningKeyType.AUTHORITY, 1));
+        machine.commit(config);
+        machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, rotation(3));
+        machine.commit(rotation(SigningKeyType.TOKEN, 2, null, null));
     }
 
     @Test
     void retiringOldCaRevokesTokensThatPinIt() {
         TokenId oldToken = machine.token(1, Role.PEER, 2);
-        machine.apply(SYSTEM, rotation(2)).orThrow();
-        machine.apply(SYSTEM, activate(SigningKeyType.AUTHORITY, 2)).orThrow();
+        machine.commit(rotation(2));
+        machine.commit(activate(SigningKeyType.AUTHORITY, 2));
         machine.now = machine.now.plusSeconds(1);
         TokenId newToken = machine.token(2, Role.PEER, 2);
         machine.join(oldToken, 1).orThrow();
 
-        machine.apply(SYSTEM, retire(SigningKeyType.AUTHORITY, 1)).orThrow();
+        machine.commit(retire(SigningKeyType.AUTHORITY, 1));
 
         assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(oldToken, 2)));
         machine.join(newToken, 3).orThrow();
@@ -148,7 +137,7 @@ class CaKeyRotationTest {
             rotation(SigningKeyType.CONFIG, 2, CROSS_CERT, SIGNER_CERT),
             rotation(SigningKeyType.TOKEN, 2, Bytes.of(new byte[0]), Bytes.of(new byte[0])),
         }) {
-            assertEquals(Reason.INVALID, reasonOf(machine.apply(SYSTEM, invalid)));
+            machine.assertRejects(Reason.INVALID, SYSTEM, invalid);
         }
         assertEquals("[]", machine.state.keyring().publicKeys().keySet().toString());
     }
@@ -156,11 +145,9 @@ class CaKeyRotationTest {
     @Test
     void repeatedCaRotationLeavesNoStaleKeys() {
         for (int generation = 2; generation < 5; generation++) {
-            machine.apply(SYSTEM, rotation(generation)).orThrow();
-            machine.apply(SYSTEM, activate(SigningKeyType.AUTHORITY, generation))
-                    .orThrow();
-            machine.apply(SYSTEM, retire(SigningKeyType.AUTHORITY, generation - 1))
-                    .orThrow();
+            machine.commit(rotation(generation));
+            machine.commit(activate(SigningKeyType.AUTHORITY, generation));
+            machine.commit(retire(SigningKeyType.AUTHORITY, generation - 1));
         }
         assertEquals(
                 "[config-key]", machine.state.keyring().publicKeys().keySet().toString());

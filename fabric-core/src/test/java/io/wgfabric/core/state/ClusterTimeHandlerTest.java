@@ -39,17 +39,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that one manager's wrong clock cannot advance the time recorded in the replicated state. Also tests that
- * {@code SetTime} repairs timestamps written by a wrong clock.
- */
+/** Tests that one manager's wrong clock cannot advance the time in the replicated state, and how time is repaired. */
 class ClusterTimeHandlerTest {
     private static final Duration HOUR = Duration.ofHours(1);
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
-
-    private void raiseLevel(int level) {
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(level)).orThrow();
-    }
 
     private Token.State stateOf(TokenId token) {
         return machine.token(token).stateAt(machine.state.time());
@@ -62,7 +55,7 @@ class ClusterTimeHandlerTest {
     @ParameterizedTest
     @ValueSource(strings = {"PT61S", "PT48H", "PT438000H"})
     void unsynchronizedProposerDoesNotAdvanceTime(Duration ahead) {
-        raiseLevel(FeatureLevels.CLUSTER_TIME);
+        machine.raiseLevel(FeatureLevels.CLUSTER_TIME);
         TokenId token = machine.token(1, Role.PEER, 5);
         Instant skewedTime = START.plus(ahead);
 
@@ -79,7 +72,7 @@ class ClusterTimeHandlerTest {
 
     @Test
     void usesProposerClockBelowFeatureLevelThree() {
-        raiseLevel(2);
+        machine.raiseLevel(2);
         Instant skewedTime = START.plus(Duration.ofDays(2));
         machine.apply(new CommandEnvelope(
                         skewedTime, SYSTEM, new RequestId("old"), machine.createToken(2, Role.PEER, 1)))
@@ -90,13 +83,10 @@ class ClusterTimeHandlerTest {
         assertFalse(new String(StateCodec.encode(machine.state), StandardCharsets.UTF_8).contains("\"running\""));
     }
 
-    /**
-     * Verifies that command results kept for deduplication expire by cluster uptime, not by wall-clock time. A stopped
-     * or jumping clock therefore does not block commands.
-     */
+    /** Stored command results expire by cluster uptime, so a stopped or jumping clock does not block commands. */
     @Test
     void storedOutcomesExpireByClusterUptime() {
-        raiseLevel(FeatureLevels.CLUSTER_TIME);
+        machine.raiseLevel(FeatureLevels.CLUSTER_TIME);
         Outcome first = propose("first", START, START, machine.createToken(1, Role.PEER, 1));
         IdempotencyTable full = machine.state.requests();
         for (int i = full.order().size(); i < Limits.MAX_RETAINED_OUTCOMES; i++) {
@@ -117,38 +107,32 @@ class ClusterTimeHandlerTest {
                 propose("next", CommandEnvelope.UNKNOWN_TIME, START.plus(Limits.OUTCOME_RETENTION), next));
     }
 
-    /** The feature level can rise before the repair, which changes the wording of an expired quarantine's cause. */
+    /** The feature level may rise before the clock is corrected, which changes the cause recorded for a quarantine. */
     @ParameterizedTest
     @CsvSource({"2, 3", "2, 10", "10, 10"})
     void setTimeRepairsTimestampsFromWrongClock(int initialLevel, int repairLevel) {
-        raiseLevel(initialLevel);
+        machine.raiseLevel(initialLevel);
         TokenId earlierToken = machine.token(1, Role.PEER, 9);
         for (int node = 1; node <= 3; node++) {
             machine.join(earlierToken, node).orThrow();
         }
-        machine.apply(SYSTEM, new Command.QuarantineNode(NodeId.of(2), "five days", Duration.ofDays(5)))
-                .orThrow();
+        machine.commit(new Command.QuarantineNode(NodeId.of(2), "five days", Duration.ofDays(5)));
         Instant until = Objects.requireNonNull(machine.node(2).status().until());
         machine.now = Instant.parse("2076-01-01T00:00:00Z");
         TokenId laterToken = machine.token(2, Role.PEER, 1);
-        machine.apply(SYSTEM, machine.createTokenWithAddress(3, Address.parse("10.0.0.77")))
-                .orThrow();
-        machine.apply(SYSTEM, new Command.QuarantineNode(NodeId.of(1), "two hours", Duration.ofHours(2)))
-                .orThrow();
-        machine.apply(SYSTEM, new InternalCommand.EndQuarantine(NodeId.of(2), until))
-                .orThrow();
-        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(3), "gone")).orThrow();
+        machine.commit(machine.createTokenWithAddress(3, Address.parse("10.0.0.77")));
+        machine.commit(new Command.QuarantineNode(NodeId.of(1), "two hours", Duration.ofHours(2)));
+        machine.commit(new InternalCommand.EndQuarantine(NodeId.of(2), until));
+        machine.commit(new Command.RemoveNode(NodeId.of(3), "gone"));
         assertEquals(Token.State.EXPIRED, stateOf(earlierToken));
 
         if (repairLevel > initialLevel) {
-            raiseLevel(repairLevel);
+            machine.raiseLevel(repairLevel);
         }
         machine.now = START.plusSeconds(60);
-        Event.TimeSet event = assertInstanceOf(
-                Event.TimeSet.class,
-                machine.apply(SYSTEM, new Command.SetTime()).orThrow().events().stream()
-                        .reduce((previous, last) -> last)
-                        .orElseThrow());
+        List<Event> events =
+                machine.apply(SYSTEM, new Command.SetTime()).orThrow().events();
+        Event.TimeSet event = assertInstanceOf(Event.TimeSet.class, events.get(events.size() - 1));
 
         assertEquals(machine.now, event.now());
         assertEquals(
@@ -174,18 +158,15 @@ class ClusterTimeHandlerTest {
 
     @Test
     void setTimeRequiresAdminAndKnownClusterTime() {
-        raiseLevel(FeatureLevels.CLUSTER_TIME);
-        machine.apply(
-                        SYSTEM,
-                        new Command.CreateOperator(new Operator(
-                                OperatorId.of(2), "op", Operator.AccessLevel.OPERATOR, Bytes.of(new byte[32]))))
-                .orThrow();
+        machine.raiseLevel(FeatureLevels.CLUSTER_TIME);
+        machine.commit(new Command.CreateOperator(
+                new Operator(OperatorId.of(2), "op", Operator.AccessLevel.OPERATOR, Bytes.of(new byte[32]))));
         Actor operator = new Actor(Actor.Kind.OPERATOR, OperatorId.of(2).text(), "");
         Actor admin = new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
 
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator, new Command.SetTime())));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator, new Command.SetTime());
         assertEquals(
                 Reason.INVALID, reasonOf(propose("x", CommandEnvelope.UNKNOWN_TIME, START, new Command.SetTime())));
-        machine.apply(admin, new Command.SetTime()).orThrow();
+        machine.commit(admin, new Command.SetTime());
     }
 }

@@ -1,5 +1,6 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.TestStateMachine.ADMIN;
 import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,7 +10,6 @@ import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
@@ -24,37 +24,29 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class DeviceHandlerTest {
-    private static final Actor ADMIN =
-            new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
     private static final Bytes SEALED = Bytes.parseHex("01");
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24", "fd00::/64");
     private final int sealingGeneration = machine.state.keyring().sealing().generation();
 
     @BeforeEach
     void setUp() {
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
-                .orThrow();
+        machine.raiseLevel(FeatureLevels.LATEST);
         machine.joinManager(machine.token(1, Role.MGMT, 1), 1).orThrow();
-        machine.apply(SYSTEM, setGateways(100, 51_822)).orThrow();
+        machine.commit(setGateways(100, 51_822));
     }
 
     private Command setGateways(int key, int port, DeviceSpec... devices) {
         boolean isImport = devices.length > 0;
+        List<Address> addresses = isImport ? List.of(Address.parse("10.8.0.1")) : List.of();
+        List<Prefix> pools = isImport ? List.of(Prefix.parse("10.8.0.0/24")) : List.of();
+        GatewaySettings settings = new GatewaySettings(TestStateMachine.key(key), "vpn", port, addresses);
         return new InternalCommand.SetGateways(
-                new GatewaySettings(
-                        TestStateMachine.key(key),
-                        "vpn",
-                        port,
-                        isImport ? List.of(Address.parse("10.8.0.1")) : List.of()),
-                List.of(NodeId.of(1)),
-                sealingGeneration,
-                SEALED,
-                isImport ? List.of(Prefix.parse("10.8.0.0/24")) : List.of(),
-                List.of(devices));
+                settings, List.of(NodeId.of(1)), sealingGeneration, SEALED, pools, List.of(devices));
     }
 
     private static DeviceSpec device(int number, String... addressesAndRoutes) {
@@ -77,7 +69,11 @@ class DeviceHandlerTest {
     }
 
     private Command add(DeviceSpec device) {
-        return new InternalCommand.AddDevice(null, device, sealingGeneration);
+        return add(null, device);
+    }
+
+    private Command add(@Nullable TokenId token, DeviceSpec device) {
+        return new InternalCommand.AddDevice(token, device, sealingGeneration);
     }
 
     private void assertRejected(Reason reason, Actor actor, Command command) {
@@ -88,11 +84,11 @@ class DeviceHandlerTest {
 
     @Test
     void deviceGetsAddressPerFamilyAndRemovalDeletesItsPsk() {
-        machine.apply(ADMIN, add(device(2))).orThrow();
+        machine.commit(ADMIN, add(device(2)));
         assertEquals("[10.0.0.3, fd00::2]", machine.node(2).addresses().toString());
         assertTrue(machine.state.keyring().secrets().containsKey(DeviceHandler.pskSecretName(NodeId.of(2))));
         assertRejected(Reason.INVALID, ADMIN, new Command.RotateNodeKey(NodeId.of(2)));
-        machine.apply(ADMIN, new Command.RemoveNode(NodeId.of(2), "lost")).orThrow();
+        machine.commit(ADMIN, new Command.RemoveNode(NodeId.of(2), "lost"));
         assertEquals(
                 Set.of(DeviceHandler.GATEWAY_KEY_NAME),
                 machine.state.keyring().secrets().keySet());
@@ -103,20 +99,12 @@ class DeviceHandlerTest {
         TokenId token = machine.token(2, Role.DEVICE, 1);
         Actor holder = new Actor(Actor.Kind.TOKEN, token.text(), "");
         assertRejected(Reason.NOT_ALLOWED, holder, add(device(2)));
-        assertRejected(
-                Reason.NOT_ALLOWED,
-                holder,
-                new InternalCommand.AddDevice(token, device(2, "192.168.7.0/24"), sealingGeneration));
-        assertRejected(
-                Reason.NOT_ALLOWED,
-                holder,
-                new InternalCommand.AddDevice(token, device(2, "10.0.0.77"), sealingGeneration));
+        assertRejected(Reason.NOT_ALLOWED, holder, add(token, device(2, "192.168.7.0/24")));
+        assertRejected(Reason.NOT_ALLOWED, holder, add(token, device(2, "10.0.0.77")));
         assertRejected(Reason.TOKEN_WRONG_ROLE, holder, TestStateMachine.joinNode(token, 2, Role.PEER));
-        machine.apply(holder, new InternalCommand.AddDevice(token, device(2), sealingGeneration))
-                .orThrow();
+        machine.commit(holder, add(token, device(2)));
         assertEquals(Set.of(), machine.node(2).tags());
-        assertRejected(
-                Reason.TOKEN_USED_UP, holder, new InternalCommand.AddDevice(token, device(3), sealingGeneration));
+        assertRejected(Reason.TOKEN_USED_UP, holder, add(token, device(3)));
     }
 
     @Test
@@ -133,14 +121,14 @@ class DeviceHandlerTest {
         assertRejected(Reason.INVALID, ADMIN, setGateways(101, 51_820, device(2, "10.8.0.2")));
         assertRejected(
                 Reason.ADDRESS_TAKEN, ADMIN, setGateways(101, 51_900, device(2, "10.8.0.2"), device(3, "10.8.0.2")));
-        machine.apply(ADMIN, setGateways(101, 51_900, device(2, "10.8.0.2"))).orThrow();
+        machine.commit(ADMIN, setGateways(101, 51_900, device(2, "10.8.0.2")));
         assertEquals("[10.8.0.2]", machine.node(2).addresses().toString());
         assertRejected(Reason.INVALID, ADMIN, setGateways(102, 51_900, device(3, "10.8.0.3")));
     }
 
     @Test
     void rejectsOverlappingRoutesOfDifferentSites() {
-        machine.apply(ADMIN, add(device(2, "192.168.7.0/24"))).orThrow();
+        machine.commit(ADMIN, add(device(2, "192.168.7.0/24")));
         for (String network : List.of("192.168.7.0/24", "192.168.0.0/16", "192.168.7.128/25")) {
             assertRejected(Reason.ADDRESS_TAKEN, ADMIN, add(device(3, network)));
         }
@@ -150,13 +138,12 @@ class DeviceHandlerTest {
 
     @Test
     void snapshotPreservesDevicesGatewaysAndStandbyRoutes() {
-        machine.apply(ADMIN, add(device(2, "192.168.7.0/24"))).orThrow();
-        machine.apply(ADMIN, add(device(3))).orThrow();
-        machine.apply(
-                        ADMIN,
-                        new Command.ApproveRoutes(
-                                NodeId.of(3), machine.node(2).routing().approved(), true))
-                .orThrow();
+        machine.commit(ADMIN, add(device(2, "192.168.7.0/24")));
+        machine.commit(ADMIN, add(device(3)));
+        machine.commit(
+                ADMIN,
+                new Command.ApproveRoutes(
+                        NodeId.of(3), machine.node(2).routing().approved(), true));
         assertEquals(List.of(), machine.node(3).routing().activeRoutes());
         assertEquals(machine.state, StateCodec.decodeState(StateCodec.encode(machine.state)));
     }

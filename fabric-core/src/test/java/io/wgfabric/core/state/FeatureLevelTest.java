@@ -1,10 +1,11 @@
 package io.wgfabric.core.state;
 
 import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.messageOf;
 import static io.wgfabric.core.state.TestStateMachine.reasonOf;
+import static io.wgfabric.core.state.TestStateMachine.submitTo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,7 +13,6 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.Outcome;
-import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.RequestId;
@@ -34,26 +34,18 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that the cluster's feature level (protocol version) rises only once all managers support it. It never
- * decreases.
- */
+/** Tests that the cluster's feature level (protocol version) rises only once all managers support it. */
 class FeatureLevelTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
     private final TokenId token = machine.token(1, Role.MGMT, 5);
-
-    private static InternalCommand.JoinNode manager(TokenId token, long id, @Nullable Integer level) {
-        InternalCommand.JoinNode join = TestStateMachine.joinNode(token, id, Role.MGMT);
-        return new InternalCommand.JoinNode(
-                join.token(), join.node(), join.role(), join.name(), join.keys(), join.endpoints(), services(level));
-    }
 
     private static ManagerEndpoints services(@Nullable Integer level) {
         return new ManagerEndpoints("m:7443", "m:7800", level, null);
     }
 
     private Outcome join(long id, @Nullable Integer level) {
-        return machine.apply(new Actor(Actor.Kind.TOKEN, token.text(), ""), manager(token, id, level));
+        Command join = TestStateMachine.joinNode(token, id, Role.MGMT, services(level));
+        return machine.apply(new Actor(Actor.Kind.TOKEN, token.text(), ""), join);
     }
 
     private Outcome raise(int level) {
@@ -62,11 +54,6 @@ class FeatureLevelTest {
 
     private int level() {
         return Objects.requireNonNull(machine.state.cluster()).level();
-    }
-
-    private static String messageOf(Outcome outcome) {
-        Rejection rejection = assertInstanceOf(Outcome.Rejected.class, outcome).rejection();
-        return rejection.message();
     }
 
     @Test
@@ -82,8 +69,7 @@ class FeatureLevelTest {
         Node outdated = machine.node(2);
         InternalCommand.UpdateNode upgraded =
                 new InternalCommand.UpdateNode(outdated.id(), outdated.endpoints(), services(2));
-        machine.apply(new Actor(Actor.Kind.MANAGER, outdated.id().text(), ""), upgraded)
-                .orThrow();
+        machine.commit(new Actor(Actor.Kind.MANAGER, outdated.id().text(), ""), upgraded);
         assertEquals(List.of(new Event.LevelRaised(2)), raise(2).orThrow().events());
         assertEquals(2, level());
         assertTrue(machine.state.auditEntries().stream()
@@ -106,7 +92,7 @@ class FeatureLevelTest {
         join(1, 2).orThrow();
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");
 
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, new InternalCommand.RaiseLevel(2))));
+        machine.assertRejects(Reason.NOT_ALLOWED, manager, new InternalCommand.RaiseLevel(2));
     }
 
     @Test
@@ -149,21 +135,18 @@ class FeatureLevelTest {
         Cluster cluster =
                 StateCodec.decodeState(StateCodec.encode(machine.state)).cluster();
 
-        assertEquals(2, assertPresent(cluster).level());
-    }
-
-    private static <T> T assertPresent(@Nullable T value) {
-        assertNotNull(value);
-        return Objects.requireNonNull(value);
+        assertEquals(2, Objects.requireNonNull(cluster).level());
     }
 
     @Test
     void outdatedReplicaHaltsWhenLevelIsRaised() {
         InMemoryReplicatedLog log = new InMemoryReplicatedLog();
         try (ReplicatedFabric fabric = ReplicatedFabric.open(log, () -> TestStateMachine.START, 1)) {
-            submit(fabric, "first", bootstrap());
+            submitTo(fabric, SYSTEM, "first", TestStateMachine.bootstrap("10.0.0.0/24"));
             // An outdated replica may dry-run the command against its own state, but must not apply it.
-            assertThrows(CompletionException.class, () -> submit(fabric, "level", new InternalCommand.RaiseLevel(2)));
+            assertThrows(
+                    CompletionException.class,
+                    () -> submitTo(fabric, SYSTEM, "level", new InternalCommand.RaiseLevel(2)));
 
             String message =
                     String.valueOf(Objects.requireNonNull(fabric.haltCause()).getMessage());
@@ -172,32 +155,11 @@ class FeatureLevelTest {
         }
     }
 
-    private static Command bootstrap() {
-        return new InternalCommand.BootstrapCluster(
-                io.wgfabric.api.common.ClusterId.of(1),
-                List.of(io.wgfabric.api.net.Prefix.parse("10.0.0.0/24")),
-                io.wgfabric.api.common.Bytes.of(new byte[] {1}),
-                new java.util.TreeMap<>(),
-                new java.util.TreeMap<>(),
-                new io.wgfabric.api.security.Operator(
-                        io.wgfabric.api.common.OperatorId.of(1),
-                        "admin",
-                        io.wgfabric.api.security.Operator.AccessLevel.ADMIN,
-                        io.wgfabric.api.common.Bytes.of(new byte[32])));
-    }
-
-    private static void submit(ReplicatedFabric fabric, String request, Command command) {
-        fabric.submit(SYSTEM, new RequestId(request), command)
-                .toCompletableFuture()
-                .join()
-                .orThrow();
-    }
-
     @Test
     void unknownCommandHaltsReplicaAndReportsItsTag() {
         InMemoryReplicatedLog log = new InMemoryReplicatedLog();
         try (ReplicatedFabric fabric = ReplicatedFabric.open(log, () -> TestStateMachine.START)) {
-            submit(fabric, "first", bootstrap());
+            submitTo(fabric, SYSTEM, "first", TestStateMachine.bootstrap("10.0.0.0/24"));
             byte[] known = StateCodec.encode(new CommandEnvelope(
                     TestStateMachine.START, SYSTEM, new RequestId("x"), new InternalCommand.RaiseLevel(2)));
             byte[] unknown = new String(known, StandardCharsets.UTF_8)

@@ -82,16 +82,14 @@ public final class GoldenSnapshotStates {
         states.put("state-1-running", TestStates.with(baseState(), requests().withUptime(LATER)));
         states.put("state-1-devices", withDevice());
         states.put("state-1-bypassed", withBypassedHub());
-        states.put(
-                "state-1-provider",
-                TestStates.modify(
-                        baseState(),
-                        draft -> draft.cluster =
-                                Objects.requireNonNull(draft.cluster).withProvider(GoldenFileFixtures.PROVIDER)));
+        FabricState withProvider = TestStates.modify(baseState(), draft -> {
+            draft.cluster = Objects.requireNonNull(draft.cluster).withProvider(GoldenFileFixtures.PROVIDER);
+        });
+        states.put("state-1-provider", withProvider);
         return states;
     }
 
-    /** Returns the basic sample state, in the format from before the secret encryption key could be rotated. */
+    /** Returns the basic sample state, in the format from before the key that encrypts secrets could be rotated. */
     public static FabricState baseState() {
         return baseState(SealingKeyState.INITIAL, TreePMap.empty());
     }
@@ -114,21 +112,8 @@ public final class GoldenSnapshotStates {
                 new Node.Status(Node.State.QUARANTINED, TIME, "lost", LATER, operator),
                 new Node.KeyState(manager.keys(), null, null),
                 new Node.Connectivity(manager.endpoints(), manager.services(), null));
-        Token approvalToken = new Token(
-                TokenId.of(6),
-                Role.PEER,
-                TIME,
-                TIME,
-                LATER,
-                0,
-                0,
-                new TreeSet<>(),
-                null,
-                true,
-                null,
-                new TreeSet<>(),
-                true,
-                Duration.ofMinutes(20));
+        Duration grace = Duration.ofMinutes(20);
+        Token approvalToken = unlimitedToken(6, true, true, grace);
         Node removed = new Node(
                 NodeId.of(77),
                 new NodeName("gone"),
@@ -163,10 +148,7 @@ public final class GoldenSnapshotStates {
                 base.nodes().plus(NODE, router).plus(peerId, defaultRouter));
     }
 
-    /**
-     * Returns a state with pre-shared keys enabled and a PSK rotation in progress. Only one node's spare key has the
-     * newest PSK generation.
-     */
+    /** Returns a state in the middle of a PSK rotation, in which only one key uses the newest PSK secret. */
     private static FabricState withPresharedKeys() {
         FabricState base = baseState();
         Node manager = Objects.requireNonNull(base.nodes().get(NODE));
@@ -191,7 +173,6 @@ public final class GoldenSnapshotStates {
         return with(cluster, base.keyring().secrets(), base.nodes());
     }
 
-    /** Returns the base state with the given cluster, secrets and nodes. */
     private static FabricState with(Cluster cluster, TreePMap<String, Bytes> secrets, TreePMap<NodeId, Node> nodes) {
         return TestStates.modify(baseState(), draft -> {
             draft.cluster = cluster;
@@ -200,7 +181,6 @@ public final class GoldenSnapshotStates {
         });
     }
 
-    /** Returns a state in the middle of a signing key rotation. */
     private static FabricState withSigningKeyRotation() {
         return baseState(
                 SealingKeyState.INITIAL,
@@ -235,17 +215,12 @@ public final class GoldenSnapshotStates {
 
     private static FabricState baseState(
             SealingKeyState sealing, TreePMap<SigningKeyType, SigningKeyGenerations> signing) {
+        List<Address> managerAddresses = List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1"));
         Node manager = new Node(
                 NODE,
                 new NodeName("m1"),
                 new TreeSet<>(List.of("core")),
-                new Node.Enrollment(
-                        Role.MGMT,
-                        List.of(Address.parse("10.80.0.1"), Address.parse("fd00:80::1")),
-                        TOKEN,
-                        TIME,
-                        false,
-                        null),
+                new Node.Enrollment(Role.MGMT, managerAddresses, TOKEN, TIME, false, null),
                 new Node.Status(Node.State.ACTIVE, LATER, "joined", null, null),
                 new Node.KeyState(KEYS, null, new KeyRotation(KeyRotation.Phase.REKEY_SPARE, TIME, new Revision(40))),
                 new Node.Connectivity(ENDPOINTS, SERVICES, null));
@@ -288,37 +263,21 @@ public final class GoldenSnapshotStates {
     }
 
     private static TreePMap<TokenId, Token> tokens() {
-        Token usedToken = new Token(
-                TOKEN,
-                Role.MGMT,
-                TIME,
-                TIME,
-                LATER,
-                2,
-                1,
-                new TreeSet<>(List.of("core")),
-                Address.parse("10.80.0.1"),
-                true,
-                LATER,
-                new TreeSet<>(List.of(NODE)),
-                null,
-                null);
-        Token unlimitedToken = new Token(
-                TokenId.of(5),
-                Role.PEER,
-                TIME,
-                TIME,
-                LATER,
-                0,
-                0,
-                new TreeSet<>(),
-                null,
-                false,
-                null,
-                new TreeSet<>(),
-                null,
-                null);
-        return TreePMap.singleton(usedToken.id(), usedToken).plus(unlimitedToken.id(), unlimitedToken);
+        TreeSet<String> tags = new TreeSet<>(List.of("core"));
+        Address address = Address.parse("10.80.0.1");
+        TreeSet<NodeId> nodes = new TreeSet<>(List.of(NODE));
+        Token used =
+                new Token(TOKEN, Role.MGMT, TIME, TIME, LATER, 2, 1, tags, address, true, LATER, nodes, null, null);
+        Token unlimited = unlimitedToken(5, false, null, null);
+        return TreePMap.singleton(used.id(), used).plus(unlimited.id(), unlimited);
+    }
+
+    private static Token unlimitedToken(
+            long number, boolean ephemeral, @Nullable Boolean approval, @Nullable Duration grace) {
+        TokenId id = TokenId.of(number);
+        TreeSet<String> tags = new TreeSet<>();
+        return new Token(
+                id, Role.PEER, TIME, TIME, LATER, 0, 0, tags, null, ephemeral, null, new TreeSet<>(), approval, grace);
     }
 
     private static AddressAllocator addresses(TreePMap<Address, NodeId> leases, List<Prefix> pools) {
@@ -345,11 +304,7 @@ public final class GoldenSnapshotStates {
                         LATER);
     }
 
-    /**
-     * Returns an audit chain with two entries.
-     *
-     * @param manager the proposing manager; null for the format below feature level 4
-     */
+    /** Returns an audit log with two entries. The manager is null in the format below feature level 4. */
     private static AuditChain audit(@Nullable String manager) {
         return AuditChain.empty()
                 .append(

@@ -1,10 +1,10 @@
 package io.wgfabric.core.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Rejection.Reason;
@@ -31,10 +31,7 @@ class IdempotencyTableTest {
         return new RequestKey(Actor.Kind.PEER, "p", new RequestId("r" + number));
     }
 
-    /**
-     * Adds outcomes for the request numbers {@code from} (inclusive) to {@code to} (exclusive), all with the same
-     * timestamp.
-     */
+    /** Adds results for the request numbers from {@code from} (inclusive) to {@code to} (exclusive). */
     private static IdempotencyTable addOutcomes(IdempotencyTable table, int from, int to, Instant time) {
         IdempotencyTable result = table;
         for (int i = from; i < to; i++) {
@@ -68,11 +65,8 @@ class IdempotencyTableTest {
     void retainsMinimumNumberOfOutcomes() {
         IdempotencyTable table = addOutcomes(IdempotencyTable.empty(), 0, Limits.MIN_RETAINED_OUTCOMES, START);
         assertNotNull(table.find(key(0)));
-        IdempotencyTable later = addOutcomes(
-                IdempotencyTable.empty(),
-                0,
-                Limits.MIN_RETAINED_OUTCOMES,
-                START.plus(Limits.OUTCOME_RETENTION.multipliedBy(99)));
+        Instant muchLater = START.plus(Limits.OUTCOME_RETENTION.multipliedBy(99));
+        IdempotencyTable later = addOutcomes(IdempotencyTable.empty(), 0, Limits.MIN_RETAINED_OUTCOMES, muchLater);
         assertNotNull(later.find(key(0)));
     }
 
@@ -90,20 +84,17 @@ class IdempotencyTableTest {
 
         CommandEnvelope second = new CommandEnvelope(
                 START, TestStateMachine.SYSTEM, new RequestId("second"), machine.createToken(2, Role.PEER, 1));
-        FabricStateMachine.ApplyResult rejected =
-                FabricStateMachine.apply(before, second, StateCodec.fingerprint(second));
+        FabricStateMachine.ApplyResult rejected = apply(before, second);
         assertSame(Reason.TOO_MANY_REQUESTS, TestStateMachine.reasonOf(rejected.outcome()));
         assertSame(before, rejected.state(), "the state must be unchanged so that the request ID can be retried");
-        assertEquals(
-                firstOutcome,
-                FabricStateMachine.apply(before, first, StateCodec.fingerprint(first))
-                        .outcome());
+        assertEquals(firstOutcome, apply(before, first).outcome());
 
         CommandEnvelope later = new CommandEnvelope(
                 START.plus(Limits.OUTCOME_RETENTION), TestStateMachine.SYSTEM, second.request(), second.command());
-        assertTrue(
-                FabricStateMachine.apply(before, later, StateCodec.fingerprint(later))
-                                .outcome()
-                        instanceof Outcome.Accepted);
+        assertInstanceOf(Outcome.Accepted.class, apply(before, later).outcome());
+    }
+
+    private static FabricStateMachine.ApplyResult apply(FabricState state, CommandEnvelope envelope) {
+        return FabricStateMachine.apply(state, envelope, StateCodec.fingerprint(envelope));
     }
 }

@@ -2,6 +2,7 @@ package io.wgfabric.core.state;
 
 import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
 import static io.wgfabric.core.state.TestStateMachine.key;
+import static io.wgfabric.core.state.TestStateMachine.peerActor;
 import static io.wgfabric.core.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -15,7 +16,6 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
 import io.wgfabric.api.node.KeyRotation.Phase;
-import io.wgfabric.api.security.Actor;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,9 +41,7 @@ class KeyRotationHandlerTest {
     }
 
     private Outcome publish(long node, InterfaceSlot slot, long keySeed) {
-        return machine.apply(
-                new Actor(Actor.Kind.PEER, NodeId.of(node).text(), ""),
-                new InternalCommand.PublishKey(NodeId.of(node), slot, key(keySeed)));
+        return machine.apply(peerActor(node), new InternalCommand.PublishKey(NodeId.of(node), slot, key(keySeed)));
     }
 
     private Outcome advance(long node, Phase from, boolean abort) {
@@ -125,7 +123,7 @@ class KeyRotationHandlerTest {
         rotate(1).orThrow();
         publish(1, InterfaceSlot.SPARE, 11).orThrow();
         rotate(2).orThrow();
-        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "gone")).orThrow();
+        machine.commit(new Command.RemoveNode(NodeId.of(1), "gone"));
         assertEquals(Phase.REKEY_SPARE, phase(2));
     }
 
@@ -140,9 +138,8 @@ class KeyRotationHandlerTest {
     @Test
     void nodeCannotPublishKeyForAnotherNode() {
         rotate(1).orThrow();
-        Outcome outcome = machine.apply(
-                new Actor(Actor.Kind.PEER, NodeId.of(2).text(), ""),
-                new InternalCommand.PublishKey(NodeId.of(1), InterfaceSlot.SPARE, key(11)));
+        Outcome outcome =
+                machine.apply(peerActor(2), new InternalCommand.PublishKey(NodeId.of(1), InterfaceSlot.SPARE, key(11)));
         assertEquals(Reason.NOT_ALLOWED, reasonOf(outcome));
     }
 }

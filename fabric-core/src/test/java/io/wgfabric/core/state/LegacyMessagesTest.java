@@ -1,6 +1,7 @@
 package io.wgfabric.core.state;
 
 import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.messageOf;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -26,8 +27,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests that the state machine keeps its legacy wording below {@link FeatureLevels#REVISED_MESSAGES}. */
 class LegacyMessagesTest {
     /**
-     * The digests were recorded with a build that supported only level 9. Record them again only when the generated
-     * commands change, and only with an unchanged state machine.
+     * The state digests were recorded with a build that supported only feature level 9. Record them again only when the
+     * generated commands change, and only with an unchanged state machine.
      */
     @ParameterizedTest
     @CsvSource({
@@ -88,18 +89,12 @@ class LegacyMessagesTest {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
         machine.join(machine.token(1, Role.PEER, 0), 1).orThrow();
         Command approval = new Command.ApproveNode(NodeId.of(1));
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.REVISED_MESSAGES - 1))
-                .orThrow();
+        machine.raiseLevel(FeatureLevels.REVISED_MESSAGES - 1);
         Outcome before = machine.apply(SYSTEM, new RequestId("before"), approval);
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.REVISED_MESSAGES))
-                .orThrow();
+        machine.raiseLevel(FeatureLevels.REVISED_MESSAGES);
 
         assertEquals("node node1 does not wait for approval", messageOf(before));
         assertEquals("node node1 is not pending approval", messageOf(machine.apply(SYSTEM, approval)));
         assertEquals(before, machine.apply(SYSTEM, new RequestId("before"), approval));
-    }
-
-    private static String messageOf(Outcome outcome) {
-        return ((Outcome.Rejected) outcome).rejection().message();
     }
 }

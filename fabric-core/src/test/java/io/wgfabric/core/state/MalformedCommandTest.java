@@ -1,6 +1,7 @@
 package io.wgfabric.core.state;
 
 import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.peerActor;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -42,10 +43,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Tests that a command with a missing field either fails to decode or produces an outcome, and never makes the state
- * machine throw.
- */
+/** Tests that a command with a missing field never makes the state machine throw. */
 class MalformedCommandTest {
 
     static Stream<Command> commands() {
@@ -97,7 +95,7 @@ class MalformedCommandTest {
         TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
         TokenId token = machine.token(1, Role.PEER, 0);
         machine.join(token, 1).orThrow();
-        machine.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(1))).orThrow();
+        machine.commit(new Command.RotateNodeKey(NodeId.of(1)));
         CommandEnvelope envelope = new CommandEnvelope(machine.now, SYSTEM, new RequestId("damaged"), command);
         JsonNode root = Json.mapper().readTree(StateCodec.encode(envelope));
         List<byte[]> mutants = new ArrayList<>();
@@ -157,7 +155,7 @@ class MalformedCommandTest {
         TokenId token = machine.token(1, Role.PEER, 0);
         machine.join(token, 1).orThrow();
         RequestId id = new RequestId("rotation:" + NodeId.of(1) + ":MOVE_OUT:57");
-        Actor peer = new Actor(Actor.Kind.PEER, NodeId.of(1).text(), "");
+        Actor peer = peerActor(1);
         machine.apply(peer, id, new Command.RotateNodeKey(NodeId.of(1))).orThrow();
         Outcome outcome = machine.apply(SYSTEM, id, new Command.RevokeToken(token, false));
         assertInstanceOf(Outcome.Accepted.class, outcome);

@@ -1,6 +1,7 @@
 package io.wgfabric.core.state;
 
 import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.peerActor;
 import static io.wgfabric.core.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -34,15 +35,12 @@ class NodeApprovalTest {
     }
 
     private boolean isInNetmap(long node) {
-        return Netmap.of(new StateView(machine.state))
-                .orElseThrow()
-                .member(NodeId.of(node))
-                .isPresent();
+        Netmap netmap = Netmap.of(new StateView(machine.state)).orElseThrow();
+        return netmap.member(NodeId.of(node)).isPresent();
     }
 
     private void joinPending() {
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
-                .orThrow();
+        machine.raiseLevel(FeatureLevels.LATEST);
         createApprovalToken(Role.PEER).orThrow();
         machine.join(token, 1).orThrow();
     }
@@ -62,53 +60,49 @@ class NodeApprovalTest {
     void approvedNodeIsAddedToNetmap() {
         joinPending();
         machine.now = machine.now.plusSeconds(60);
-        machine.apply(OPERATOR, new Command.ApproveNode(NodeId.of(1))).orThrow();
+        machine.commit(OPERATOR, new Command.ApproveNode(NodeId.of(1)));
         Node node = machine.node(1);
         assertTrue(node.isActive());
         assertEquals(machine.now, node.status().since());
         assertEquals("approved", node.status().cause());
         assertEquals(OPERATOR, node.status().by());
         assertTrue(isInNetmap(1));
-        assertEquals(Reason.NODE_WRONG_STATE, reasonOf(machine.apply(OPERATOR, new Command.ApproveNode(NodeId.of(1)))));
+        machine.assertRejects(Reason.NODE_WRONG_STATE, OPERATOR, new Command.ApproveNode(NodeId.of(1)));
     }
 
     @Test
     void pendingNodeCannotApproveItself() {
         joinPending();
-        Actor self = new Actor(Actor.Kind.PEER, NodeId.of(1).text(), "");
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(self, new Command.ApproveNode(NodeId.of(1)))));
-        assertEquals(
+        Actor self = peerActor(1);
+        machine.assertRejects(Reason.NOT_ALLOWED, self, new Command.ApproveNode(NodeId.of(1)));
+        machine.assertRejects(
                 Reason.NOT_ALLOWED,
-                reasonOf(machine.apply(
-                        new Actor(Actor.Kind.TOKEN, token.text(), ""), new Command.ApproveNode(NodeId.of(1)))));
-        assertEquals(Reason.NODE_WRONG_STATE, reasonOf(machine.apply(self, new Command.RotateNodeKey(NodeId.of(1)))));
+                new Actor(Actor.Kind.TOKEN, token.text(), ""),
+                new Command.ApproveNode(NodeId.of(1)));
+        machine.assertRejects(Reason.NODE_WRONG_STATE, self, new Command.RotateNodeKey(NodeId.of(1)));
         assertTrue(machine.node(1).isPending());
     }
 
     @Test
     void pendingNodeCanBeRemovedButNotQuarantinedOrReleased() {
         joinPending();
-        assertEquals(
-                Reason.NODE_WRONG_STATE,
-                reasonOf(machine.apply(SYSTEM, new Command.QuarantineNode(NodeId.of(1), "odd"))));
-        assertEquals(Reason.NODE_WRONG_STATE, reasonOf(machine.apply(SYSTEM, new Command.ReleaseNode(NodeId.of(1)))));
-        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "unrecognized node"))
-                .orThrow();
-        assertEquals(Reason.NODE_UNKNOWN, reasonOf(machine.apply(SYSTEM, new Command.ApproveNode(NodeId.of(1)))));
+        machine.assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, new Command.QuarantineNode(NodeId.of(1), "odd"));
+        machine.assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, new Command.ReleaseNode(NodeId.of(1)));
+        machine.commit(new Command.RemoveNode(NodeId.of(1), "unrecognized node"));
+        machine.assertRejects(Reason.NODE_UNKNOWN, SYSTEM, new Command.ApproveNode(NodeId.of(1)));
     }
 
     @Test
     void cascadingRevocationQuarantinesPendingNodes() {
         joinPending();
-        machine.apply(SYSTEM, new Command.RevokeToken(token, true)).orThrow();
+        machine.commit(new Command.RevokeToken(token, true));
         assertTrue(machine.node(1).isQuarantined());
-        assertEquals(Reason.NODE_WRONG_STATE, reasonOf(machine.apply(SYSTEM, new Command.ApproveNode(NodeId.of(1)))));
+        machine.assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, new Command.ApproveNode(NodeId.of(1)));
     }
 
     @Test
     void managerTokenCannotRequireApproval() {
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
-                .orThrow();
+        machine.raiseLevel(FeatureLevels.LATEST);
         assertEquals(Reason.INVALID, reasonOf(createApprovalToken(Role.MGMT)));
     }
 
@@ -119,20 +113,10 @@ class NodeApprovalTest {
 
     @Test
     void falseApprovalFlagEqualsDefault() {
-        InternalCommand.CreateToken defaultCommand = machine.createToken(1, Role.PEER, 1);
-        assertEquals(
-                defaultCommand,
-                new InternalCommand.CreateToken(
-                        defaultCommand.token(),
-                        Role.PEER,
-                        null,
-                        defaultCommand.ttl(),
-                        1,
-                        defaultCommand.tags(),
-                        null,
-                        false,
-                        false,
-                        null));
-        assertEquals(1, defaultCommand.contentFeatureLevel());
+        InternalCommand.CreateToken plain = machine.createToken(1, Role.PEER, 1);
+        var explicit = new InternalCommand.CreateToken(
+                plain.token(), Role.PEER, null, plain.ttl(), 1, plain.tags(), null, false, false, null);
+        assertEquals(plain, explicit);
+        assertEquals(1, plain.contentFeatureLevel());
     }
 }

@@ -9,7 +9,6 @@ import io.wgfabric.api.Command.RenameNode;
 import io.wgfabric.api.Command.RenewNode;
 import io.wgfabric.api.Command.ReserveAddress;
 import io.wgfabric.api.Command.TagNode;
-import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
@@ -31,19 +30,14 @@ class NodeHandlerTest {
 
     @BeforeEach
     void joinTwoPeers() {
-        machine.apply(TestStateMachine.SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
-                .orThrow();
+        machine.raiseLevel(FeatureLevels.LATEST);
         token = machine.token(1, Role.PEER, 0);
         machine.join(token, 1).orThrow();
         machine.join(token, 2).orThrow();
     }
 
-    private Outcome submit(Command command) {
-        return machine.apply(TestStateMachine.SYSTEM, command);
-    }
-
     private Reason rejectionReason(Command command) {
-        return ((Outcome.Rejected) submit(command)).rejection().reason();
+        return TestStateMachine.reasonOf(machine.apply(TestStateMachine.SYSTEM, command));
     }
 
     private static RenameNode rename(long node, String name) {
@@ -53,14 +47,14 @@ class NodeHandlerTest {
     @Test
     void renameMovesReservationsAndFreesOldName() {
         Address address = machine.node(1).addresses().get(0);
-        submit(new ReserveAddress(address, new NodeName("node1"))).orThrow();
-        submit(rename(1, "web-1")).orThrow();
+        machine.commit(new ReserveAddress(address, new NodeName("node1")));
+        machine.commit(rename(1, "web-1"));
 
         assertEquals(address, machine.node(1).addresses().get(0));
         assertEquals(machine.node(1), machine.state.find(new NodeName("web-1")).orElseThrow());
         assertTrue(machine.state.find(new NodeName("node1")).isEmpty());
         assertEquals(Reason.ADDRESS_TAKEN, rejectionReason(new ReserveAddress(address, new NodeName("node1"))));
-        submit(rename(2, "node1")).orThrow();
+        machine.commit(rename(2, "node1"));
     }
 
     @Test
@@ -68,41 +62,32 @@ class NodeHandlerTest {
         assertEquals(Reason.NAME_TAKEN, rejectionReason(rename(1, "node2")));
         assertEquals(Reason.INVALID, rejectionReason(rename(1, NodeId.of(2).text())));
         assertEquals(Reason.NODE_UNKNOWN, rejectionReason(rename(3, "web-1")));
-        submit(new ReserveAddress(Address.parse("10.80.0.99"), new NodeName("db-1")))
-                .orThrow();
+        machine.commit(new ReserveAddress(Address.parse("10.80.0.99"), new NodeName("db-1")));
         assertEquals(Reason.ADDRESS_TAKEN, rejectionReason(rename(1, "db-1")));
-        submit(rename(1, "node1")).orThrow();
+        machine.commit(rename(1, "node1"));
     }
 
     @Test
     void onlyReplacementOfEphemeralNodeInheritsItsAddress() {
         InternalCommand.CreateToken template = machine.createToken(7, Role.PEER, 0);
-        submit(new InternalCommand.CreateToken(
-                        template.token(), Role.PEER, null, template.ttl(), 0, template.tags(), null, true))
-                .orThrow();
+        machine.commit(new InternalCommand.CreateToken(
+                template.token(), Role.PEER, null, template.ttl(), 0, template.tags(), null, true));
         machine.join(template.token(), 5).orThrow();
         Address address = machine.node(5).addresses().get(0);
-        submit(new Command.RemoveNode(NodeId.of(5), "gone")).orThrow();
+        machine.commit(new Command.RemoveNode(NodeId.of(5), "gone"));
         machine.join(token, 6).orThrow();
         assertNotEquals(address, machine.node(6).addresses().get(0));
 
         InternalCommand.JoinNode join = TestStateMachine.joinNode(template.token(), 7, Role.PEER);
-        submit(new InternalCommand.JoinNode(
-                        join.token(),
-                        join.node(),
-                        join.role(),
-                        new NodeName("node5"),
-                        join.keys(),
-                        join.endpoints(),
-                        null))
-                .orThrow();
+        machine.commit(new InternalCommand.JoinNode(
+                join.token(), join.node(), join.role(), new NodeName("node5"), join.keys(), join.endpoints(), null));
         assertEquals(address, machine.node(7).addresses().get(0));
     }
 
     @Test
     void replacesTagsAndEnforcesTagLimits() {
-        submit(new TagNode(NodeId.of(1), new TreeSet<>(List.of("web", "blue")))).orThrow();
-        submit(new TagNode(NodeId.of(1), new TreeSet<>(List.of("web")))).orThrow();
+        machine.commit(new TagNode(NodeId.of(1), new TreeSet<>(List.of("web", "blue"))));
+        machine.commit(new TagNode(NodeId.of(1), new TreeSet<>(List.of("web"))));
         assertEquals(new TreeSet<>(List.of("web")), machine.node(1).tags());
         TreeSet<String> tooManyTags = new TreeSet<>();
         IntStream.range(0, 17).forEach(i -> tooManyTags.add("t" + i));
@@ -114,10 +99,10 @@ class NodeHandlerTest {
     void onlyActivePeerCanBeRenewed() {
         machine.now = machine.now.plus(Duration.ofDays(100));
         Node before = machine.node(1);
-        submit(new RenewNode(NodeId.of(1))).orThrow();
+        machine.commit(new RenewNode(NodeId.of(1)));
         assertEquals(machine.now, machine.node(1).status().since());
         assertEquals(before.addresses(), machine.node(1).addresses());
-        submit(new Command.QuarantineNode(NodeId.of(1), "lost")).orThrow();
+        machine.commit(new Command.QuarantineNode(NodeId.of(1), "lost"));
         assertEquals(Reason.NODE_WRONG_STATE, rejectionReason(new RenewNode(NodeId.of(1))));
         TokenId managerToken = machine.token(2, Role.MGMT, 1);
         machine.joinManager(managerToken, 3).orThrow();

@@ -1,6 +1,5 @@
 package io.wgfabric.core.state;
 
-import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,26 +14,21 @@ import io.wgfabric.core.state.model.AuditChain;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that the changes a node makes to its own record go to a separate audit log. They therefore cannot evict
- * administrative entries.
- */
+/** Tests that a node's updates to its own record cannot evict administrative entries from the audit log. */
 class NodeUpdateAuditLogTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
 
     private void changeEndpoint(int index) {
         NodeId node = NodeId.of(5);
         Address address = Address.parse("192.0.2." + index % 250);
-        machine.apply(
-                        new Actor(Actor.Kind.PEER, node.text(), "192.0.2.1"),
-                        new InternalCommand.UpdateNode(node, new NodeEndpoints(List.of(address), 51820, 51821), null))
-                .orThrow();
+        machine.commit(
+                new Actor(Actor.Kind.PEER, node.text(), "192.0.2.1"),
+                new InternalCommand.UpdateNode(node, new NodeEndpoints(List.of(address), 51820, 51821), null));
     }
 
     @Test
     void frequentNodeUpdatesDoNotEvictAdministrativeEntries() {
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.PRIVILEGE_SEPARATION))
-                .orThrow();
+        machine.raiseLevel(FeatureLevels.PRIVILEGE_SEPARATION);
         machine.join(machine.token(4, Role.PEER, 1), 5).orThrow();
         List<AuditEntry> adminEntries = List.copyOf(machine.state.auditEntries());
 

@@ -1,8 +1,5 @@
 package io.wgfabric.core.state;
 
-import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
-import static io.wgfabric.core.state.TestStateMachine.reasonOf;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -30,7 +27,7 @@ class OperatorHandlerTest {
 
     @BeforeEach
     void setUp() {
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(2)).orThrow();
+        machine.raiseLevel(2);
     }
 
     private static Actor operator(long id) {
@@ -47,134 +44,119 @@ class OperatorHandlerTest {
 
     @Test
     void userAccessRequiresProviderAndFollowsAccessLevel() {
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
-                .orThrow();
+        machine.raiseLevel(FeatureLevels.LATEST);
         Actor admin = Actor.user(AccessLevel.ADMIN, "alice", "");
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(admin, machine.createToken(7, Role.PEER, 1))));
+        machine.assertRejects(Reason.NOT_ALLOWED, admin, machine.createToken(7, Role.PEER, 1));
 
-        machine.apply(operator(1), new Command.SetIdentityProvider(GoldenFileFixtures.PROVIDER))
-                .orThrow();
+        machine.commit(operator(1), new Command.SetIdentityProvider(GoldenFileFixtures.PROVIDER));
 
-        machine.apply(admin, create(2, "second", AccessLevel.VIEWER)).orThrow();
+        machine.commit(admin, create(2, "second", AccessLevel.VIEWER));
         Actor operator = Actor.user(AccessLevel.OPERATOR, "admin:bob", "");
-        machine.apply(operator, machine.createToken(7, Role.PEER, 1)).orThrow();
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator, new Command.SetIdentityProvider(null))));
-        assertEquals(
-                Reason.NOT_ALLOWED,
-                reasonOf(machine.apply(
-                        Actor.user(AccessLevel.VIEWER, "carol", ""), machine.createToken(8, Role.PEER, 1))));
+        machine.commit(operator, machine.createToken(7, Role.PEER, 1));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator, new Command.SetIdentityProvider(null));
+        machine.assertRejects(
+                Reason.NOT_ALLOWED, Actor.user(AccessLevel.VIEWER, "carol", ""), machine.createToken(8, Role.PEER, 1));
     }
 
     @Test
     void operatorPermissionsFollowAccessLevel() {
-        machine.apply(operator(1), create(2, "second", AccessLevel.OPERATOR)).orThrow();
-        machine.apply(operator(1), create(3, "third", AccessLevel.VIEWER)).orThrow();
+        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+        machine.commit(operator(1), create(3, "third", AccessLevel.VIEWER));
 
-        machine.apply(operator(2), machine.createToken(7, Role.PEER, 1)).orThrow();
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(3), machine.createToken(8, Role.PEER, 1))));
+        machine.commit(operator(2), machine.createToken(7, Role.PEER, 1));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(3), machine.createToken(8, Role.PEER, 1));
     }
 
     @ParameterizedTest
     @EnumSource(names = {"VIEWER", "OPERATOR"})
     void onlyAdminCanManageOperators(AccessLevel access) {
-        machine.apply(operator(1), create(2, "second", access)).orThrow();
+        machine.commit(operator(1), create(2, "second", access));
 
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(2), create(3, "third", AccessLevel.VIEWER))));
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(2), revoke(1))));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), create(3, "third", AccessLevel.VIEWER));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), revoke(1));
     }
 
-    /**
-     * Verifies that only an admin or a manager can let a new manager join. A manager holds the key that encrypts the
-     * cluster's secrets, so admitting one grants admin access.
-     */
+    /** A manager holds the key that encrypts the cluster's secrets, so admitting one grants admin access. */
     @Test
     void onlyAdminOrManagerCanAdmitManagers() {
-        machine.apply(operator(1), create(2, "second", AccessLevel.OPERATOR)).orThrow();
+        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
         machine.apply(operator(2), machine.createToken(6, Role.MGMT, 9)).orThrow(); // allowed below feature level 4
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.PRIVILEGE_SEPARATION))
-                .orThrow();
+        machine.raiseLevel(FeatureLevels.PRIVILEGE_SEPARATION);
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
         machine.joinManager(TokenId.of(6), 20).orThrow();
         machine.joinManager(TokenId.of(6), 21).orThrow();
         InternalCommand.CreateToken create = machine.createToken(7, Role.MGMT, 1);
 
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(2), create)));
-        machine.apply(operator(2), machine.createToken(8, Role.PEER, 1)).orThrow();
-        machine.apply(manager, create).orThrow();
-        machine.apply(operator(1), machine.createToken(9, Role.MGMT, 1)).orThrow();
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), create);
+        machine.commit(operator(2), machine.createToken(8, Role.PEER, 1));
+        machine.commit(manager, create);
+        machine.commit(operator(1), machine.createToken(9, Role.MGMT, 1));
 
-        machine.apply(operator(2), new Command.QuarantineNode(NodeId.of(21), "suspicious", null))
-                .orThrow();
+        machine.commit(operator(2), new Command.QuarantineNode(NodeId.of(21), "suspicious", null));
         Command release = new Command.ReleaseNode(NodeId.of(21));
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(2), release)));
-        machine.apply(operator(1), release).orThrow();
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), release);
+        machine.commit(operator(1), release);
     }
 
-    /**
-     * Verifies that a manager can create admin credentials but cannot revoke them. The only admin credential may have
-     * been lost with the first manager's disk.
-     */
+    /** The only admin credential may have been lost with the first manager's disk. */
     @Test
     void managerCanCreateButNotRevokeAdmins() {
-        machine.apply(SYSTEM, machine.createToken(6, Role.MGMT, 1)).orThrow();
+        machine.commit(machine.createToken(6, Role.MGMT, 1));
         machine.joinManager(TokenId.of(6), 20).orThrow();
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(20).text(), "");
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, create(2, "second", AccessLevel.ADMIN))));
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.NODE_LIFECYCLE))
-                .orThrow();
-        machine.apply(manager, create(2, "second", AccessLevel.ADMIN)).orThrow();
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, revoke(1))));
-        machine.apply(operator(2), revoke(1)).orThrow();
+        machine.assertRejects(Reason.NOT_ALLOWED, manager, create(2, "second", AccessLevel.ADMIN));
+        machine.raiseLevel(FeatureLevels.NODE_LIFECYCLE);
+        machine.commit(manager, create(2, "second", AccessLevel.ADMIN));
+        machine.assertRejects(Reason.NOT_ALLOWED, manager, revoke(1));
+        machine.commit(operator(2), revoke(1));
     }
 
     @Test
     void rejectsCommandFromRevokedOperator() {
-        machine.apply(operator(1), create(2, "second", AccessLevel.OPERATOR)).orThrow();
-        machine.apply(operator(1), revoke(2)).orThrow();
+        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+        machine.commit(operator(1), revoke(2));
 
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator(2), machine.createToken(7, Role.PEER, 1))));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator(2), machine.createToken(7, Role.PEER, 1));
         assertFalse(machine.state.operators().containsKey(OperatorId.of(2)));
-        assertEquals(Reason.OPERATOR_UNKNOWN, reasonOf(machine.apply(operator(1), revoke(2))));
+        machine.assertRejects(Reason.OPERATOR_UNKNOWN, operator(1), revoke(2));
     }
 
     @Test
     void lastAdminCannotBeRevoked() {
-        machine.apply(operator(1), create(2, "second", AccessLevel.OPERATOR)).orThrow();
-        assertEquals(Reason.LAST_ADMIN, reasonOf(machine.apply(operator(1), revoke(1))));
+        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
+        machine.assertRejects(Reason.LAST_ADMIN, operator(1), revoke(1));
 
-        machine.apply(operator(1), create(3, "third", AccessLevel.ADMIN)).orThrow();
-        machine.apply(operator(3), revoke(1)).orThrow();
-        assertEquals(Reason.LAST_ADMIN, reasonOf(machine.apply(operator(3), revoke(3))));
+        machine.commit(operator(1), create(3, "third", AccessLevel.ADMIN));
+        machine.commit(operator(3), revoke(1));
+        machine.assertRejects(Reason.LAST_ADMIN, operator(3), revoke(3));
     }
 
     @Test
     void rejectsDuplicateOperatorIdOrName() {
-        machine.apply(operator(1), create(2, "second", AccessLevel.OPERATOR)).orThrow();
+        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
 
-        assertEquals(
-                Reason.OPERATOR_EXISTS, reasonOf(machine.apply(operator(1), create(2, "other", AccessLevel.ADMIN))));
-        assertEquals(
-                Reason.OPERATOR_EXISTS, reasonOf(machine.apply(operator(1), create(3, "second", AccessLevel.ADMIN))));
+        machine.assertRejects(Reason.OPERATOR_EXISTS, operator(1), create(2, "other", AccessLevel.ADMIN));
+        machine.assertRejects(Reason.OPERATOR_EXISTS, operator(1), create(3, "second", AccessLevel.ADMIN));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"a b", "a\u0007", "\u00e9", "\u007f"})
     void rejectsNameWithSpacesOrNonPrintableAscii(String name) {
-        assertEquals(Reason.INVALID, reasonOf(machine.apply(operator(1), create(2, name, AccessLevel.VIEWER))));
+        machine.assertRejects(Reason.INVALID, operator(1), create(2, name, AccessLevel.VIEWER));
     }
 
     @Test
     void enforcesOperatorLimit() {
         for (int i = 2; i <= Limits.MAX_OPERATORS; i++) {
-            machine.apply(operator(1), create(i, "o" + i, AccessLevel.VIEWER)).orThrow();
+            machine.commit(operator(1), create(i, "o" + i, AccessLevel.VIEWER));
         }
 
-        assertEquals(Reason.LIMIT_REACHED, reasonOf(machine.apply(operator(1), create(0, "more", AccessLevel.VIEWER))));
+        machine.assertRejects(Reason.LIMIT_REACHED, operator(1), create(0, "more", AccessLevel.VIEWER));
     }
 
     @Test
     void auditEntryContainsOperatorNameButNotSecretHash() {
-        machine.apply(operator(1), create(2, "second", AccessLevel.OPERATOR)).orThrow();
+        machine.commit(operator(1), create(2, "second", AccessLevel.OPERATOR));
 
         String lastEntry = machine.state.auditEntries().stream()
                 .reduce((a, b) -> b)

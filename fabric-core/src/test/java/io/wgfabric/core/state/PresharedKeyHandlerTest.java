@@ -1,6 +1,7 @@
 package io.wgfabric.core.state;
 
 import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.peerActor;
 import static io.wgfabric.core.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -26,7 +27,6 @@ import io.wgfabric.core.replica.StateView;
 import io.wgfabric.core.state.InternalCommand.AdvanceRotation;
 import io.wgfabric.core.state.InternalCommand.JoinNode;
 import io.wgfabric.core.state.InternalCommand.PublishKey;
-import io.wgfabric.core.state.InternalCommand.RaiseLevel;
 import io.wgfabric.core.state.InternalCommand.SetPresharedKeys;
 import java.util.List;
 import java.util.Objects;
@@ -43,7 +43,7 @@ class PresharedKeyHandlerTest {
 
     @BeforeEach
     void joinOnePeer() {
-        machine.apply(SYSTEM, new RaiseLevel(FeatureLevels.LATEST)).orThrow();
+        machine.raiseLevel(FeatureLevels.LATEST);
         token = machine.token(1, Role.PEER, 0);
         machine.join(token, 1).orThrow();
     }
@@ -61,13 +61,12 @@ class PresharedKeyHandlerTest {
     }
 
     private void publish(long node, InterfaceSlot slot) {
-        Actor self = new Actor(Actor.Kind.PEER, NodeId.of(node).text(), "");
-        machine.apply(self, new PublishKey(NodeId.of(node), slot, TestStateMachine.key(nextKeySeed++)))
-                .orThrow();
+        Actor self = peerActor(node);
+        machine.commit(self, new PublishKey(NodeId.of(node), slot, TestStateMachine.key(nextKeySeed++)));
     }
 
     private void rotate(long node) {
-        machine.apply(SYSTEM, new RotateNodeKey(NodeId.of(node))).orThrow();
+        machine.commit(new RotateNodeKey(NodeId.of(node)));
         publish(node, InterfaceSlot.SPARE);
         advance(node, KeyRotation.Phase.MOVE_OUT);
         publish(node, InterfaceSlot.MAIN);
@@ -75,7 +74,7 @@ class PresharedKeyHandlerTest {
     }
 
     private void advance(long node, KeyRotation.Phase from) {
-        machine.apply(SYSTEM, new AdvanceRotation(NodeId.of(node), from, false)).orThrow();
+        machine.commit(new AdvanceRotation(NodeId.of(node), from, false));
     }
 
     private List<Integer> generations(long node) {
@@ -95,7 +94,7 @@ class PresharedKeyHandlerTest {
         assertEquals(List.of(0, 0), generations(1));
         assertEquals(List.of(1, 1), generations(2));
 
-        machine.apply(SYSTEM, new RotateNodeKey(NodeId.of(1))).orThrow();
+        machine.commit(new RotateNodeKey(NodeId.of(1)));
         publish(1, InterfaceSlot.SPARE);
         assertEquals(List.of(0, 1), generations(1));
         disable(1).orThrow();
@@ -117,7 +116,7 @@ class PresharedKeyHandlerTest {
         assertEquals(List.of(2, 2), generations(1));
         assertEquals(List.of("preshared-key-2"), secrets());
         disable(2).orThrow();
-        machine.apply(SYSTEM, new RemoveNode(NodeId.of(1), "gone")).orThrow();
+        machine.commit(new RemoveNode(NodeId.of(1), "gone"));
         assertEquals(List.of(), secrets());
         enable(3).orThrow();
         assertEquals(List.of("preshared-key-3"), secrets());
@@ -138,9 +137,8 @@ class PresharedKeyHandlerTest {
     @Test
     void rejectsStaleGenerationOrOversizedSecret() {
         assertEquals(Reason.SEALING_OUTDATED, reasonOf(enable(2)));
-        assertEquals(Reason.SEALING_OUTDATED, reasonOf(machine.apply(SYSTEM, new SetPresharedKeys(1, 2, SECRET))));
-        assertEquals(
-                Reason.INVALID, reasonOf(machine.apply(SYSTEM, new SetPresharedKeys(1, 1, Bytes.of(new byte[8193])))));
+        machine.assertRejects(Reason.SEALING_OUTDATED, SYSTEM, new SetPresharedKeys(1, 2, SECRET));
+        machine.assertRejects(Reason.INVALID, SYSTEM, new SetPresharedKeys(1, 1, Bytes.of(new byte[8193])));
         enable(1).orThrow();
         assertEquals(Reason.SEALING_OUTDATED, reasonOf(disable(2)));
         assertEquals(new PresharedKeyState(1, true), pskState());
@@ -150,25 +148,19 @@ class PresharedKeyHandlerTest {
     void nodesAndTokensCannotEnablePsks() {
         for (Actor.Kind kind : List.of(Actor.Kind.PEER, Actor.Kind.MANAGER, Actor.Kind.TOKEN)) {
             Actor actor = new Actor(kind, NodeId.of(1).text(), "");
-            assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(actor, new SetPresharedKeys(1, 1, SECRET))));
+            machine.assertRejects(Reason.NOT_ALLOWED, actor, new SetPresharedKeys(1, 1, SECRET));
         }
     }
 
-    /** Verifies that the state machine, not the joining node, chooses the pre-shared key version. */
     @Test
     void ignoresPskGenerationSuppliedByJoiningNode() {
         var join = TestStateMachine.joinNode(token, 7, Role.PEER);
         assertEquals(join.keys(), TestStateMachine.keys(7).withGeneration(0));
+        NodeKeys keys = TestStateMachine.keys(7).withGeneration(9);
         assertEquals(
                 join,
                 new JoinNode(
-                        join.token(),
-                        join.node(),
-                        join.role(),
-                        join.name(),
-                        TestStateMachine.keys(7).withGeneration(9),
-                        join.endpoints(),
-                        join.services()));
+                        join.token(), join.node(), join.role(), join.name(), keys, join.endpoints(), join.services()));
     }
 
     @Test

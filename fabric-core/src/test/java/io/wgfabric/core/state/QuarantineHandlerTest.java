@@ -28,8 +28,7 @@ class QuarantineHandlerTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/8");
 
     private TokenId joinPeersAtLatestLevel(int count) {
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
-                .orThrow();
+        machine.raiseLevel(FeatureLevels.LATEST);
         TokenId token = machine.token(1, Role.PEER, 0);
         for (int i = 1; i <= count; i++) {
             machine.join(token, i).orThrow();
@@ -44,8 +43,7 @@ class QuarantineHandlerTest {
     @Test
     void timedQuarantineEndsOnlyAfterExpiry() {
         joinPeersAtLatestLevel(1);
-        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS))
-                .orThrow();
+        machine.commit(new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS));
         Instant until = TestStateMachine.START.plus(TWO_HOURS);
         assertEquals(until, machine.node(1).status().until());
         machine.now = until.minusMillis(1);
@@ -62,37 +60,32 @@ class QuarantineHandlerTest {
     @Test
     void nodeCannotEndItsOwnQuarantine() {
         joinPeersAtLatestLevel(1);
-        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS))
-                .orThrow();
+        machine.commit(new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS));
         Instant until = TestStateMachine.START.plus(TWO_HOURS);
         machine.now = until;
-        assertEquals(
+        machine.assertRejects(
                 Reason.NOT_ALLOWED,
-                reasonOf(machine.apply(
-                        new Actor(Actor.Kind.PEER, NODE.text(), ""), new InternalCommand.EndQuarantine(NODE, until))));
+                new Actor(Actor.Kind.PEER, NODE.text(), ""),
+                new InternalCommand.EndQuarantine(NODE, until));
     }
 
     @Test
     void expiryOfReplacedQuarantineDoesNotReleaseNode() {
         joinPeersAtLatestLevel(1);
-        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS))
-                .orThrow();
-        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "confirmed compromised"))
-                .orThrow();
+        machine.commit(new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS));
+        machine.commit(new Command.QuarantineNode(NODE, "confirmed compromised"));
         machine.now = TestStateMachine.START.plus(TWO_HOURS);
         assertEquals(Reason.NODE_WRONG_STATE, reasonOf(endQuarantine(TestStateMachine.START.plus(TWO_HOURS))));
         assertEquals("confirmed compromised", machine.node(1).status().cause());
-        assertEquals(
-                Reason.NODE_WRONG_STATE,
-                reasonOf(machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "timed quarantine", TWO_HOURS))));
+        machine.assertRejects(
+                Reason.NODE_WRONG_STATE, SYSTEM, new Command.QuarantineNode(NODE, "timed quarantine", TWO_HOURS));
     }
 
     @Test
     void cascadingRevocationMakesTimedQuarantineIndefinite() {
         TokenId token = joinPeersAtLatestLevel(1);
-        machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS))
-                .orThrow();
-        machine.apply(SYSTEM, new Command.RevokeToken(token, true)).orThrow();
+        machine.commit(new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS));
+        machine.commit(new Command.RevokeToken(token, true));
         assertNull(machine.node(1).status().until());
         assertEquals(
                 "its token " + token + " was revoked", machine.node(1).status().cause());
@@ -103,18 +96,14 @@ class QuarantineHandlerTest {
         joinPeersAtLatestLevel(1);
         for (Duration period :
                 new Duration[] {Duration.ZERO, Duration.ofSeconds(-1), Limits.MAX_QUARANTINE_DURATION.plusMillis(1)}) {
-            assertEquals(
-                    Reason.INVALID,
-                    reasonOf(machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "suspicious", period))));
+            machine.assertRejects(Reason.INVALID, SYSTEM, new Command.QuarantineNode(NODE, "suspicious", period));
         }
     }
 
     @Test
     void timedQuarantineRequiresFeatureLevelTwo() {
         machine.join(machine.token(1, Role.PEER, 1), 1).orThrow();
-        assertEquals(
-                Reason.LEVEL_TOO_LOW,
-                reasonOf(machine.apply(SYSTEM, new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS))));
+        machine.assertRejects(Reason.LEVEL_TOO_LOW, SYSTEM, new Command.QuarantineNode(NODE, "suspicious", TWO_HOURS));
     }
 
     @Test
@@ -124,17 +113,17 @@ class QuarantineHandlerTest {
         for (int i = 301; i <= 310; i++) {
             machine.join(smallToken, i).orThrow();
         }
-        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(305), "gone")).orThrow();
+        machine.commit(new Command.RemoveNode(NodeId.of(305), "gone"));
         // A restarted manager loads its node sets from a snapshot.
         machine.state = StateCodec.decodeState(StateCodec.encode(machine.state));
-        machine.apply(SYSTEM, new Command.RevokeToken(smallToken, true)).orThrow();
+        machine.commit(new Command.RevokeToken(smallToken, true));
         assertEquals(
                 "quarantined 9 nodes",
                 machine.state.audit().entries().lastEntry().getValue().detail());
         assertEquals(
                 300,
                 machine.state.nodes().values().stream().filter(Node::isActive).count());
-        machine.apply(SYSTEM, new Command.RevokeToken(bulkToken, true)).orThrow();
+        machine.commit(new Command.RevokeToken(bulkToken, true));
         assertTrue(machine.state.nodes().values().stream().allMatch(Node::isQuarantined));
     }
 }

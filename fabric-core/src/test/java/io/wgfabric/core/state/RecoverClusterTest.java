@@ -20,6 +20,7 @@ import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.InterfaceSlot;
 import io.wgfabric.api.node.KeyRotation;
+import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.state.InternalCommand.RecoverCluster;
@@ -60,23 +61,23 @@ class RecoverClusterTest {
     void recoveryKeepsOneManagerAndAllPeers() {
         Address releasedAddress = machine.node(2).addresses().get(0);
 
-        machine.apply(new Actor(Actor.Kind.SYSTEM, "root", ""), recover(2, 1)).orThrow();
+        machine.commit(new Actor(Actor.Kind.SYSTEM, "root", ""), recover(2, 1));
 
         assertEquals(2, epoch());
         assertEquals(
                 java.util.List.of(NodeId.of(1)),
                 machine.state.managers().stream().map(Node::id).toList());
         assertEquals(3, machine.state.nodes().size());
-        assertTrue(String.valueOf(
-                        machine.state.addresses().checkAvailable(releasedAddress, null, TokenId.of(77), machine.now))
-                .contains("in cool-down until " + machine.now.plus(Limits.ADDRESS_COOL_DOWN)));
+        var conflict = machine.state.addresses().checkAvailable(releasedAddress, null, TokenId.of(77), machine.now);
+        assertTrue(
+                String.valueOf(conflict).contains("in cool-down until " + machine.now.plus(Limits.ADDRESS_COOL_DOWN)));
     }
 
     @Test
     void auditEntryRecordsActorTimeReasonAndRemovedManagers() {
         long before = machine.state.audit().count();
 
-        machine.apply(Actor.system("root"), recover(2, 1)).orThrow();
+        machine.commit(Actor.system("root"), recover(2, 1));
 
         assertEquals(before + 1, machine.state.audit().count());
         AuditEntry entry = newestEntry();
@@ -91,10 +92,7 @@ class RecoverClusterTest {
     }
 
     @ParameterizedTest
-    @EnumSource(
-            value = Actor.Kind.class,
-            names = {"SYSTEM"},
-            mode = EnumSource.Mode.EXCLUDE)
+    @EnumSource(names = "SYSTEM", mode = EnumSource.Mode.EXCLUDE)
     void onlySystemActorCanRecover(Actor.Kind kind) {
         String id = kind == Actor.Kind.OPERATOR
                 ? machine.state.operators().firstKey().text()
@@ -108,10 +106,10 @@ class RecoverClusterTest {
 
     @Test
     void acceptsOnlyNextEpoch() {
-        assertEquals(Reason.INVALID, reasonOf(machine.apply(SYSTEM, recover(1, 1))));
-        assertEquals(Reason.INVALID, reasonOf(machine.apply(SYSTEM, recover(3, 1))));
-        machine.apply(SYSTEM, recover(2, 1)).orThrow();
-        assertEquals(Reason.INVALID, reasonOf(machine.apply(SYSTEM, recover(2, 1))));
+        machine.assertRejects(Reason.INVALID, SYSTEM, recover(1, 1));
+        machine.assertRejects(Reason.INVALID, SYSTEM, recover(3, 1));
+        machine.commit(recover(2, 1));
+        machine.assertRejects(Reason.INVALID, SYSTEM, recover(2, 1));
     }
 
     @Test
@@ -125,30 +123,27 @@ class RecoverClusterTest {
 
     @Test
     void survivorMustBeActiveManager() {
-        machine.apply(SYSTEM, new Command.QuarantineNode(NodeId.of(2), "lost")).orThrow();
+        machine.commit(new Command.QuarantineNode(NodeId.of(2), "lost"));
 
-        assertEquals(Reason.NODE_WRONG_STATE, reasonOf(machine.apply(SYSTEM, recover(2, 2))));
-        assertEquals(Reason.NODE_WRONG_STATE, reasonOf(machine.apply(SYSTEM, recover(2, 8))));
+        machine.assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, recover(2, 2));
+        machine.assertRejects(Reason.NODE_WRONG_STATE, SYSTEM, recover(2, 8));
     }
 
     @Test
     void rejectsOverlongReason() {
         Command command = new RecoverCluster(2, NodeId.of(1), "x".repeat(Limits.MAX_REASON_LENGTH + 1));
 
-        assertEquals(Reason.INVALID, reasonOf(machine.apply(SYSTEM, command)));
+        machine.assertRejects(Reason.INVALID, SYSTEM, command);
     }
 
     @Test
     void removingRotatingManagerUnblocksWaitingRotation() {
-        machine.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(2))).orThrow();
-        machine.apply(
-                        SYSTEM,
-                        new InternalCommand.PublishKey(NodeId.of(2), InterfaceSlot.SPARE, TestStateMachine.key(1)))
-                .orThrow();
-        machine.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(8))).orThrow();
+        machine.commit(new Command.RotateNodeKey(NodeId.of(2)));
+        machine.commit(new InternalCommand.PublishKey(NodeId.of(2), InterfaceSlot.SPARE, TestStateMachine.key(1)));
+        machine.commit(new Command.RotateNodeKey(NodeId.of(8)));
         assertEquals(KeyRotation.Phase.WAITING, phase(8));
 
-        machine.apply(SYSTEM, recover(2, 1)).orThrow();
+        machine.commit(recover(2, 1));
 
         assertEquals(KeyRotation.Phase.REKEY_SPARE, phase(8));
         assertNull(machine.node(1).rotation());
@@ -160,27 +155,19 @@ class RecoverClusterTest {
 
     @Test
     void onlyFirstManagerAfterRestoreJoinsWithoutToken() {
-        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(8), "left")).orThrow();
+        machine.commit(new Command.RemoveNode(NodeId.of(8), "left"));
         InternalCommand.JoinNode first = joinWithoutToken(77);
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(SYSTEM, first)));
+        machine.assertRejects(Reason.NOT_ALLOWED, SYSTEM, first);
 
-        machine.apply(SYSTEM, recover(2, 77)).orThrow();
-        machine.apply(SYSTEM, first).orThrow();
+        machine.commit(recover(2, 77));
+        machine.commit(first);
 
         assertNotNull(machine.node(77).services());
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(SYSTEM, joinWithoutToken(78))));
+        machine.assertRejects(Reason.NOT_ALLOWED, SYSTEM, joinWithoutToken(78));
         assertFalse(machine.state.managers().isEmpty());
     }
 
     private static InternalCommand.JoinNode joinWithoutToken(long id) {
-        InternalCommand.JoinNode template = TestStateMachine.joinNode(TokenId.of(1), id, Role.MGMT);
-        return new InternalCommand.JoinNode(
-                null,
-                template.node(),
-                template.role(),
-                template.name(),
-                template.keys(),
-                template.endpoints(),
-                template.services());
+        return TestStateMachine.joinNode(null, id, Role.MGMT, new ManagerEndpoints("m:7443", "m:7800"));
     }
 }

@@ -21,8 +21,7 @@ class RemovedManagerTest {
 
     private void joinAndRemove(long node, Role role) {
         join(node, role);
-        machine.apply(TestStateMachine.SYSTEM, new Command.RemoveNode(NodeId.of(node), "test"))
-                .orThrow();
+        machine.commit(new Command.RemoveNode(NodeId.of(node), "test"));
     }
 
     @Test

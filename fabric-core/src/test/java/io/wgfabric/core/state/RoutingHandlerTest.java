@@ -1,6 +1,7 @@
 package io.wgfabric.core.state;
 
 import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.peerActor;
 import static io.wgfabric.core.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -21,7 +22,6 @@ import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.Topology;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.replica.StateView;
 import java.time.Duration;
@@ -39,8 +39,7 @@ class RoutingHandlerTest {
 
     @BeforeEach
     void joinTwoPeersWithoutEndpoints() {
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
-                .orThrow();
+        machine.raiseLevel(FeatureLevels.LATEST);
         TokenId token = machine.token(1, Role.PEER, 0);
         machine.join(token, 1).orThrow();
         machine.join(token, 2).orThrow();
@@ -50,14 +49,9 @@ class RoutingHandlerTest {
 
     private void setEndpoints(long node, String... addresses) {
         List<Address> parsed = List.of(addresses).stream().map(Address::parse).toList();
-        machine.apply(
-                        peerActor(node),
-                        new InternalCommand.UpdateNode(NodeId.of(node), new NodeEndpoints(parsed, 1, 2), null))
-                .orThrow();
-    }
-
-    private static Actor peerActor(long node) {
-        return new Actor(Actor.Kind.PEER, NodeId.of(node).text(), "");
+        machine.commit(
+                peerActor(node),
+                new InternalCommand.UpdateNode(NodeId.of(node), new NodeEndpoints(parsed, 1, 2), null));
     }
 
     private Outcome setHub(long node, boolean hub) {
@@ -112,18 +106,8 @@ class RoutingHandlerTest {
     @Test
     void managerIsHubByDefault() {
         TokenId token = machine.token(2, Role.MGMT, 0);
-        InternalCommand.JoinNode template = TestStateMachine.joinNode(token, 3, Role.MGMT);
-        machine.apply(
-                        SYSTEM,
-                        new InternalCommand.JoinNode(
-                                token,
-                                template.node(),
-                                Role.MGMT,
-                                template.name(),
-                                template.keys(),
-                                template.endpoints(),
-                                new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null)))
-                .orThrow();
+        ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null);
+        machine.commit(TestStateMachine.joinNode(token, 3, Role.MGMT, services));
         assertTrue(member(3).isHub());
         setHub(3, false).orThrow();
         assertFalse(member(3).isHub());
@@ -146,11 +130,8 @@ class RoutingHandlerTest {
         advertise(2, OFFICE, LAB, Prefix.parse("192.168.7.128/25")).orThrow();
         approve(1, OFFICE).orThrow();
         assertEquals(Reason.ADDRESS_TAKEN, reasonOf(approve(2, OFFICE)));
-        machine.apply(
-                        SYSTEM,
-                        new Command.ApproveRoutes(NodeId.of(2), List.of(LAB, Prefix.parse("192.168.7.128/25")), true))
-                .orThrow();
-        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "gone")).orThrow();
+        machine.commit(new Command.ApproveRoutes(NodeId.of(2), List.of(LAB, Prefix.parse("192.168.7.128/25")), true));
+        machine.commit(new Command.RemoveNode(NodeId.of(1), "gone"));
         approve(2, OFFICE).orThrow();
     }
 
@@ -173,27 +154,21 @@ class RoutingHandlerTest {
         approve(2, defaultRoutes[0]).orThrow();
         assertEquals(List.of(defaultRoutes), member(1).routes());
         assertEquals(List.of(defaultRoutes[0]), member(2).routes());
-        machine.apply(SYSTEM, new Command.AddPool(Prefix.parse("192.168.0.0/16")))
-                .orThrow();
+        machine.commit(new Command.AddPool(Prefix.parse("192.168.0.0/16")));
     }
 
     @Test
     void rejectsPoolThatOverlapsApprovedRoute() {
         advertise(1, OFFICE).orThrow();
         approve(1, OFFICE).orThrow();
-        assertEquals(
-                Reason.ADDRESS_TAKEN,
-                reasonOf(machine.apply(SYSTEM, new Command.AddPool(Prefix.parse("192.168.0.0/16")))));
+        machine.assertRejects(Reason.ADDRESS_TAKEN, SYSTEM, new Command.AddPool(Prefix.parse("192.168.0.0/16")));
     }
 
     @Test
     void peerCannotAdvertiseForOthersOrApproveRoutes() {
-        assertEquals(
-                Reason.NOT_ALLOWED,
-                reasonOf(machine.apply(peerActor(2), new InternalCommand.OfferRoutes(NodeId.of(1), List.of(OFFICE)))));
-        assertEquals(
-                Reason.NOT_ALLOWED,
-                reasonOf(machine.apply(peerActor(1), new Command.ApproveRoutes(NodeId.of(1), List.of()))));
+        machine.assertRejects(
+                Reason.NOT_ALLOWED, peerActor(2), new InternalCommand.OfferRoutes(NodeId.of(1), List.of(OFFICE)));
+        machine.assertRejects(Reason.NOT_ALLOWED, peerActor(1), new Command.ApproveRoutes(NodeId.of(1), List.of()));
     }
 
     @Test
@@ -201,14 +176,13 @@ class RoutingHandlerTest {
         assertEquals(machine.node(1).joined(), machine.node(1).keysValidSince());
         NodeId node = NodeId.of(1);
         machine.now = machine.now.plus(Duration.ofDays(1));
-        machine.apply(SYSTEM, new Command.RotateNodeKey(node)).orThrow();
-        machine.apply(peerActor(1), new InternalCommand.PublishKey(node, InterfaceSlot.SPARE, TestStateMachine.key(71)))
-                .orThrow();
+        machine.commit(new Command.RotateNodeKey(node));
+        machine.commit(
+                peerActor(1), new InternalCommand.PublishKey(node, InterfaceSlot.SPARE, TestStateMachine.key(71)));
         assertEquals(machine.node(1).joined(), machine.node(1).keysValidSince());
-        machine.apply(SYSTEM, new InternalCommand.AdvanceRotation(node, Phase.MOVE_OUT, false))
-                .orThrow();
-        machine.apply(peerActor(1), new InternalCommand.PublishKey(node, InterfaceSlot.MAIN, TestStateMachine.key(72)))
-                .orThrow();
+        machine.commit(new InternalCommand.AdvanceRotation(node, Phase.MOVE_OUT, false));
+        machine.commit(
+                peerActor(1), new InternalCommand.PublishKey(node, InterfaceSlot.MAIN, TestStateMachine.key(72)));
         assertEquals(machine.now, machine.node(1).keysValidSince());
     }
 }

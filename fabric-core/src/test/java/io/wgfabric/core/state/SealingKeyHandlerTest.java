@@ -1,6 +1,6 @@
 package io.wgfabric.core.state;
 
-import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.ADMIN;
 import static io.wgfabric.core.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -24,15 +24,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.pcollections.TreePMap;
 
-/**
- * Tests that rotating the sealing key, which encrypts the cluster's secrets, is all-or-nothing. It must re-encrypt all
- * secrets and wrap the key for all active managers.
- */
+/** Tests that rotating the key that encrypts the cluster's secrets is all-or-nothing. */
 class SealingKeyHandlerTest {
     private static final Bytes OLD_SECRET = Bytes.of(new byte[] {1, 2, 3});
     private static final Bytes MANAGER_KEY = Bytes.of(new byte[ManagerEndpoints.KEY_BYTES]);
-    private static final Actor ADMIN =
-            new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
 
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
     private final TokenId token = machine.token(1, Role.MGMT, 9);
@@ -43,23 +38,12 @@ class SealingKeyHandlerTest {
                 machine.state, TreePMap.singleton("token-key", OLD_SECRET).plus("authority-key", OLD_SECRET));
         join(1, MANAGER_KEY);
         join(2, MANAGER_KEY);
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(2)).orThrow();
+        machine.raiseLevel(2);
     }
 
     private void join(long id, @Nullable Bytes key) {
-        InternalCommand.JoinNode join = TestStateMachine.joinNode(token, id, Role.MGMT);
         ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", 2, key);
-        machine.apply(
-                        SYSTEM,
-                        new InternalCommand.JoinNode(
-                                join.token(),
-                                join.node(),
-                                join.role(),
-                                join.name(),
-                                join.keys(),
-                                join.endpoints(),
-                                services))
-                .orThrow();
+        machine.commit(TestStateMachine.joinNode(token, id, Role.MGMT, services));
     }
 
     private static SortedMap<String, Bytes> secrets(String... names) {
@@ -96,7 +80,7 @@ class SealingKeyHandlerTest {
         assertEquals(2, machine.state.keyring().sealing().wrapped().size());
         assertEquals(
                 secrets("token-key", "authority-key"), machine.state.keyring().secrets());
-        machine.apply(ADMIN, rotation(3, 1, 2)).orThrow();
+        machine.commit(ADMIN, rotation(3, 1, 2));
     }
 
     @Test
@@ -109,9 +93,9 @@ class SealingKeyHandlerTest {
     void keyMustBeWrappedForExactlyTheActiveManagers() {
         assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(2, 1)));
         assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(2, 1, 2, 3)));
-        machine.apply(SYSTEM, new Command.QuarantineNode(NodeId.of(2), "lost")).orThrow();
+        machine.commit(new Command.QuarantineNode(NodeId.of(2), "lost"));
         assertEquals(Reason.SEALING_OUTDATED, rejectionReason(rotation(2, 1, 2)));
-        machine.apply(ADMIN, rotation(2, 1)).orThrow();
+        machine.commit(ADMIN, rotation(2, 1));
     }
 
     @Test
@@ -143,14 +127,14 @@ class SealingKeyHandlerTest {
         Actor operator = new Actor(Actor.Kind.OPERATOR, second.id().text(), "");
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");
 
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(operator, rotation(2, 1, 2))));
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, rotation(2, 1, 2))));
+        machine.assertRejects(Reason.NOT_ALLOWED, operator, rotation(2, 1, 2));
+        machine.assertRejects(Reason.NOT_ALLOWED, manager, rotation(2, 1, 2));
     }
 
     @Test
     void rotationRequiresFeatureLevelTwo() {
         TestStateMachine levelOneMachine = TestStateMachine.bootstrapped("10.0.0.0/24");
 
-        assertEquals(Reason.LEVEL_TOO_LOW, reasonOf(levelOneMachine.apply(ADMIN, rotation(2))));
+        levelOneMachine.assertRejects(Reason.LEVEL_TOO_LOW, ADMIN, rotation(2));
     }
 }

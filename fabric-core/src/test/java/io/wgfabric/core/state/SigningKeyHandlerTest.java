@@ -1,5 +1,6 @@
 package io.wgfabric.core.state;
 
+import static io.wgfabric.core.state.TestStateMachine.ADMIN;
 import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
 import static io.wgfabric.core.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,32 +11,28 @@ import io.wgfabric.api.Command;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.OperatorId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.core.state.InternalCommand.RotateSigningKey;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that a signing key is published before it is activated, and that the old key is trusted until it is retired.
- */
+/** Tests that a signing key is published before it is used, and that the old key is trusted until it is retired. */
 class SigningKeyHandlerTest {
     private static final Bytes KEY_BYTES = Bytes.of(new byte[] {1});
-    private static final Actor ADMIN =
-            new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
 
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/24");
 
     @BeforeEach
     void setUp() {
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(2)).orThrow();
+        machine.raiseLevel(2);
     }
 
-    private static InternalCommand.RotateSigningKey rotate(int generation) {
-        return new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, generation, 1, KEY_BYTES, KEY_BYTES);
+    private static RotateSigningKey rotate(int generation) {
+        return new RotateSigningKey(SigningKeyType.TOKEN, generation, 1, KEY_BYTES, KEY_BYTES);
     }
 
     private static InternalCommand.UseSigningKey activate(int generation) {
@@ -54,26 +51,26 @@ class SigningKeyHandlerTest {
 
     @Test
     void rotationPublishesActivatesThenRetires() {
-        machine.apply(ADMIN, rotate(2)).orThrow();
+        machine.commit(ADMIN, rotate(2));
         assertGenerations(1, 1, 2);
-        machine.apply(SYSTEM, activate(2)).orThrow();
+        machine.commit(activate(2));
         assertGenerations(1, 2, 2);
         assertTrue(machine.state.keyring().secrets().containsKey("token-key-2"));
-        machine.apply(SYSTEM, retire(1)).orThrow();
+        machine.commit(retire(1));
         assertGenerations(2, 2, 2);
         assertEquals(
                 "[token-key-2]", machine.state.keyring().publicKeys().keySet().toString());
-        machine.apply(ADMIN, rotate(3)).orThrow();
+        machine.commit(ADMIN, rotate(3));
         assertGenerations(2, 2, 3);
     }
 
     @Test
     void activationDeletesOldPrivateKey() {
-        machine.apply(ADMIN, rotate(2)).orThrow();
-        machine.apply(SYSTEM, activate(2)).orThrow();
-        machine.apply(ADMIN, retire(1)).orThrow();
-        machine.apply(ADMIN, rotate(3)).orThrow();
-        machine.apply(SYSTEM, activate(3)).orThrow();
+        machine.commit(ADMIN, rotate(2));
+        machine.commit(activate(2));
+        machine.commit(ADMIN, retire(1));
+        machine.commit(ADMIN, rotate(3));
+        machine.commit(activate(3));
 
         assertEquals("[token-key-3]", machine.state.keyring().secrets().keySet().toString());
     }
@@ -81,12 +78,12 @@ class SigningKeyHandlerTest {
     @Test
     void retiringKeyRevokesTokensItSigned() {
         TokenId oldToken = machine.token(1, Role.PEER, 1);
-        machine.apply(ADMIN, rotate(2)).orThrow();
-        machine.apply(SYSTEM, activate(2)).orThrow();
+        machine.commit(ADMIN, rotate(2));
+        machine.commit(activate(2));
         machine.now = machine.now.plusSeconds(1);
         TokenId newToken = machine.token(2, Role.PEER, 1);
 
-        machine.apply(ADMIN, retire(1)).orThrow();
+        machine.commit(ADMIN, retire(1));
 
         assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(oldToken, 1)));
         machine.join(newToken, 2).orThrow();
@@ -95,39 +92,33 @@ class SigningKeyHandlerTest {
     @Test
     void rejectsRepeatedOrOutOfOrderSteps() {
         for (Command command : new Command[] {activate(1), activate(2), retire(1), rotate(1), rotate(3)}) {
-            assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, command)));
+            machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, command);
         }
-        machine.apply(ADMIN, rotate(2)).orThrow();
+        machine.commit(ADMIN, rotate(2));
         for (Command command : new Command[] {rotate(2), rotate(3), retire(1), activate(1), activate(3)}) {
-            assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, command)));
+            machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, command);
         }
-        machine.apply(SYSTEM, activate(2)).orThrow();
+        machine.commit(activate(2));
         for (Command command : new Command[] {rotate(3), activate(2), retire(2)}) {
-            assertEquals(Reason.SIGNING_KEY_OUTDATED, reasonOf(machine.apply(SYSTEM, command)));
+            machine.assertRejects(Reason.SIGNING_KEY_OUTDATED, SYSTEM, command);
         }
         assertGenerations(1, 2, 2);
     }
 
     @Test
     void rejectsSecretWithWrongSealingGeneration() {
-        Command command = new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, 2, 2, KEY_BYTES, KEY_BYTES);
+        Command command = new RotateSigningKey(SigningKeyType.TOKEN, 2, 2, KEY_BYTES, KEY_BYTES);
 
-        assertEquals(Reason.SEALING_OUTDATED, reasonOf(machine.apply(ADMIN, command)));
+        machine.assertRejects(Reason.SEALING_OUTDATED, ADMIN, command);
     }
 
     @Test
     void rejectsEmptyOrOversizedKeys() {
         for (Bytes invalid : new Bytes[] {Bytes.of(new byte[0]), Bytes.of(new byte[8193])}) {
-            assertEquals(
-                    Reason.INVALID,
-                    reasonOf(machine.apply(
-                            ADMIN,
-                            new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, 2, 1, invalid, KEY_BYTES))));
-            assertEquals(
-                    Reason.INVALID,
-                    reasonOf(machine.apply(
-                            ADMIN,
-                            new InternalCommand.RotateSigningKey(SigningKeyType.TOKEN, 2, 1, KEY_BYTES, invalid))));
+            machine.assertRejects(
+                    Reason.INVALID, ADMIN, new RotateSigningKey(SigningKeyType.TOKEN, 2, 1, invalid, KEY_BYTES));
+            machine.assertRejects(
+                    Reason.INVALID, ADMIN, new RotateSigningKey(SigningKeyType.TOKEN, 2, 1, KEY_BYTES, invalid));
         }
         assertFalse(machine.state.keyring().secrets().containsKey("token-key-2"));
     }
@@ -135,10 +126,10 @@ class SigningKeyHandlerTest {
     @Test
     void rotationRequiresAdminAndActivationRequiresSystem() {
         Actor manager = new Actor(Actor.Kind.MANAGER, NodeId.of(1).text(), "");
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, rotate(2))));
-        machine.apply(ADMIN, rotate(2)).orThrow();
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(ADMIN, activate(2))));
-        machine.apply(SYSTEM, activate(2)).orThrow();
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(manager, retire(1))));
+        machine.assertRejects(Reason.NOT_ALLOWED, manager, rotate(2));
+        machine.commit(ADMIN, rotate(2));
+        machine.assertRejects(Reason.NOT_ALLOWED, ADMIN, activate(2));
+        machine.commit(activate(2));
+        machine.assertRejects(Reason.NOT_ALLOWED, manager, retire(1));
     }
 }

@@ -1,6 +1,6 @@
 package io.wgfabric.core.state;
 
-import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.peerActor;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
@@ -23,7 +23,6 @@ import io.wgfabric.api.node.Topology;
 import io.wgfabric.api.policy.AccessPolicy;
 import io.wgfabric.api.policy.AccessRule;
 import io.wgfabric.api.policy.Selector;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.access.FilterRule;
 import io.wgfabric.core.manager.NetmapPublisher;
 import io.wgfabric.core.netmap.Netmap;
@@ -38,7 +37,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that in the hub topology a spoke's netmap contains only what is relevant to that spoke. Node 1 is the hub. */
+/** Tests that a spoke's netmap in a hub-and-spoke topology has only what that spoke needs. Node 1 is the hub. */
 class SpokeNetmapTest {
     private static final Prefix OFFICE = Prefix.parse("192.168.7.0/24");
 
@@ -48,34 +47,24 @@ class SpokeNetmapTest {
 
     @BeforeEach
     void setUpHubAndTwoSpokes() {
-        machine.apply(SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
-                .orThrow();
+        machine.raiseLevel(FeatureLevels.LATEST);
         token = machine.token(1, Role.PEER, 0);
         for (int node = 1; node <= 3; node++) {
             machine.join(token, node).orThrow();
         }
         setEndpoint(1, "192.0.2.1");
-        machine.apply(SYSTEM, new InternalCommand.OfferRoutes(NodeId.of(1), List.of(Prefix.parse("10.0.0.0/24"))))
-                .orThrow();
-        machine.apply(SYSTEM, new Command.SetHub(NodeId.of(1), true)).orThrow();
+        machine.commit(new InternalCommand.OfferRoutes(NodeId.of(1), List.of(Prefix.parse("10.0.0.0/24"))));
+        machine.commit(new Command.SetHub(NodeId.of(1), true));
         setTopology(Topology.HUB);
     }
 
     private void setEndpoint(long node, String address) {
-        apply(
-                node,
-                new InternalCommand.UpdateNode(
-                        NodeId.of(node), new NodeEndpoints(List.of(Address.parse(address)), 1, 2), null));
-    }
-
-    private void apply(long node, Command command) {
-        machine.apply(new Actor(Actor.Kind.PEER, NodeId.of(node).text(), ""), command)
-                .orThrow();
+        NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse(address)), 1, 2);
+        machine.commit(peerActor(node), new InternalCommand.UpdateNode(NodeId.of(node), endpoints, null));
     }
 
     private void setTopology(Topology topology) {
-        machine.apply(SYSTEM, new Command.SetMeshPolicy(new MeshSettings(topology, null)))
-                .orThrow();
+        machine.commit(new Command.SetMeshPolicy(new MeshSettings(topology, null)));
     }
 
     private FabricView view() {
@@ -114,15 +103,13 @@ class SpokeNetmapTest {
                 List.of(Selector.parse("tag:web")),
                 List.of(Selector.parse("node:node2")),
                 List.of(PortRange.parse("tcp/5432")));
-        machine.apply(SYSTEM, new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)))
-                .orThrow();
+        machine.commit(new Command.SetPolicy(new AccessPolicy(null, List.of(rule), null)));
         PublishedNetmap spoke2Netmap = netmapFor(2);
         assertEquals(List.of(), filter(2), "the filter must be empty while no node has the tag");
 
         machine.join(token, 4).orThrow();
         assertSame(spoke2Netmap, netmapFor(2));
-        machine.apply(SYSTEM, new Command.TagNode(NodeId.of(4), new TreeSet<>(Set.of("web"))))
-                .orThrow();
+        machine.commit(new Command.TagNode(NodeId.of(4), new TreeSet<>(Set.of("web"))));
         assertEquals(
                 List.of(new FilterRule(List.of(node(4).addresses().get(0).toPrefix()), null, rule.ports())), filter(2));
         assertEquals(List.of(), filter(3));
@@ -141,7 +128,7 @@ class SpokeNetmapTest {
         PublishedNetmap spoke3Netmap = netmapFor(3);
         PublishedNetmap hubNetmap = netmapFor(1);
 
-        machine.apply(SYSTEM, new Command.RotateNodeKey(NodeId.of(3))).orThrow();
+        machine.commit(new Command.RotateNodeKey(NodeId.of(3)));
         machine.join(token, 4).orThrow();
 
         assertSame(spoke2Netmap, netmapFor(2));
@@ -158,15 +145,14 @@ class SpokeNetmapTest {
 
     @Test
     void spokeNetmapIncludesSubnetRoutesOfOtherSpokes() {
-        apply(3, new InternalCommand.OfferRoutes(NodeId.of(3), List.of(OFFICE)));
-        machine.apply(SYSTEM, new Command.ApproveRoutes(NodeId.of(3), List.of(OFFICE)))
-                .orThrow();
+        machine.commit(peerActor(3), new InternalCommand.OfferRoutes(NodeId.of(3), List.of(OFFICE)));
+        machine.commit(new Command.ApproveRoutes(NodeId.of(3), List.of(OFFICE)));
 
         assertEquals(List.of(OFFICE), netmapFor(2).netmap().routesViaHubs());
         assertEquals(
                 List.of(),
                 netmapFor(1).netmap().routesViaHubs(),
-                "a hub gets routes from its members, not from routesBeyondHubs");
+                "a hub gets routes from its members, not from routesViaHubs");
     }
 
     @Test

@@ -32,14 +32,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeSet;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests on random logs that the state machine never throws, maintains its invariants and produces identical states on
- * two replicas.
- */
+/** Tests on random command logs that the state machine never throws and that two replicas stay identical. */
 class StateMachineDeterminismTest {
     private static final int LOG_LENGTH = 1_500;
 
@@ -50,8 +46,7 @@ class StateMachineDeterminismTest {
         TestStateMachine first = TestStateMachine.bootstrapped("10.0.0.0/26", "fd00::/64");
         TestStateMachine second = TestStateMachine.bootstrapped("10.0.0.0/26", "fd00::/64");
         for (TestStateMachine replica : List.of(first, second)) {
-            replica.apply(TestStateMachine.SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST))
-                    .orThrow();
+            replica.raiseLevel(FeatureLevels.LATEST);
         }
         for (int i = 0; i < LOG_LENGTH; i++) {
             first.now = first.now.plusSeconds(random.nextInt(600) - 60);
@@ -114,31 +109,14 @@ class StateMachineDeterminismTest {
             case 0 -> new Command.AddPool(Prefix.parse("10.0." + random.nextInt(4) + ".64/29"));
             case 1, 2, 3 -> new Command.ReserveAddress(address, new NodeName("node" + random.nextInt(90)));
             case 4, 5, 6 -> new Command.ReleaseAddress(address);
-            default ->
-                new InternalCommand.CreateToken(
-                        TokenId.of(random.nextInt(12)),
-                        Role.PEER,
-                        null,
-                        Duration.ofHours(1),
-                        1,
-                        new TreeSet<>(),
-                        address,
-                        false);
+            default -> new TestStateMachine().createTokenWithAddress(random.nextInt(12), address);
         };
     }
 
-    private static Command withApproval(InternalCommand.CreateToken template) {
+    private static Command withApproval(InternalCommand.CreateToken base) {
+        Duration grace = Duration.ofSeconds(90);
         return new InternalCommand.CreateToken(
-                template.token(),
-                template.role(),
-                null,
-                template.ttl(),
-                template.uses(),
-                template.tags(),
-                null,
-                true,
-                true,
-                Duration.ofSeconds(90));
+                base.token(), base.role(), null, base.ttl(), base.uses(), base.tags(), null, true, true, grace);
     }
 
     private static Command randomActivation(Random random, FabricState state, NodeId fallback) {

@@ -1,6 +1,10 @@
 package io.wgfabric.core.state;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
 import io.wgfabric.api.Command;
+import io.wgfabric.api.Fabric;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.Bytes;
@@ -33,11 +37,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** A state machine for tests, with a settable clock and helpers for common commands. */
 public final class TestStateMachine {
     public static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
     public static final Actor SYSTEM = Actor.system("test");
+    static final Actor ADMIN = new Actor(Actor.Kind.OPERATOR, OperatorId.of(1).text(), "");
 
     public FabricState state = FabricState.empty();
     public Instant now = START;
@@ -45,7 +51,7 @@ public final class TestStateMachine {
 
     public static TestStateMachine bootstrapped(String... pools) {
         TestStateMachine machine = new TestStateMachine();
-        machine.apply(SYSTEM, bootstrap(pools)).orThrow();
+        machine.commit(bootstrap(pools));
         return machine;
     }
 
@@ -78,8 +84,37 @@ public final class TestStateMachine {
         return StateCodec.decodeOutcome(StateCodec.encode(result.outcome()));
     }
 
+    /** Applies a command as the system actor and fails if it is rejected. */
+    public void commit(Command command) {
+        commit(SYSTEM, command);
+    }
+
+    public void commit(Actor actor, Command command) {
+        apply(actor, command).orThrow();
+    }
+
+    public void raiseLevel(int level) {
+        commit(new InternalCommand.RaiseLevel(level));
+    }
+
+    void assertRejects(Reason expected, Actor actor, Command command) {
+        assertEquals(expected, reasonOf(apply(actor, command)));
+    }
+
+    /** Submits a command to a running cluster, waits for the result and fails if it is rejected. */
+    public static void submitTo(Fabric fabric, Actor actor, String request, Command command) {
+        fabric.submit(actor, new RequestId(request), command)
+                .toCompletableFuture()
+                .join()
+                .orThrow();
+    }
+
+    static Actor peerActor(long node) {
+        return new Actor(Actor.Kind.PEER, NodeId.of(node).text(), "");
+    }
+
     public TokenId token(long id, Role role, int uses) {
-        apply(SYSTEM, createToken(id, role, uses)).orThrow();
+        commit(createToken(id, role, uses));
         return TokenId.of(id);
     }
 
@@ -103,28 +138,20 @@ public final class TestStateMachine {
 
     /** Joins a manager that supports the latest feature level. */
     public Outcome joinManager(TokenId token, long node) {
-        InternalCommand.JoinNode join = joinNode(token, node, Role.MGMT);
+        ManagerEndpoints services = new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null);
         return apply(
-                new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"),
-                new InternalCommand.JoinNode(
-                        token,
-                        join.node(),
-                        join.role(),
-                        join.name(),
-                        join.keys(),
-                        join.endpoints(),
-                        new ManagerEndpoints("m:7443", "m:7800", FeatureLevels.LATEST, null)));
+                new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.1"), joinNode(token, node, Role.MGMT, services));
     }
 
     public static InternalCommand.JoinNode joinNode(TokenId token, long node, Role role) {
-        return new InternalCommand.JoinNode(
-                token,
-                NodeId.of(node),
-                role,
-                new NodeName("node" + node),
-                keys(node),
-                new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
-                role == Role.MGMT ? new ManagerEndpoints("m:7443", "m:7800") : null);
+        return joinNode(token, node, role, role == Role.MGMT ? new ManagerEndpoints("m:7443", "m:7800") : null);
+    }
+
+    static InternalCommand.JoinNode joinNode(
+            @Nullable TokenId token, long node, Role role, @Nullable ManagerEndpoints services) {
+        NodeName name = new NodeName("node" + node);
+        NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
+        return new InternalCommand.JoinNode(token, NodeId.of(node), role, name, keys(node), endpoints, services);
     }
 
     public static NodeKeys keys(long seed) {
@@ -146,9 +173,12 @@ public final class TestStateMachine {
     }
 
     public static Reason reasonOf(Outcome outcome) {
-        if (outcome instanceof Outcome.Rejected rejected) {
-            return rejected.rejection().reason();
-        }
-        throw new AssertionError("expected a rejection, but got " + outcome);
+        return assertInstanceOf(Outcome.Rejected.class, outcome, outcome::toString)
+                .rejection()
+                .reason();
+    }
+
+    static String messageOf(Outcome outcome) {
+        return assertInstanceOf(Outcome.Rejected.class, outcome).rejection().message();
     }
 }

@@ -42,10 +42,7 @@ public final class TestStates {
                 .toState(state.requests(), audit, state.routineAudit());
     }
 
-    /**
-     * Returns the state after a command, without the bookkeeping changes that every command makes. The revision, time,
-     * idempotency table and audit log are reset to their previous values. Even a rejected command changes those.
-     */
+    /** Resets what even a rejected command changes: the revision, time, idempotency table and audit log. */
     public static FabricState withoutBookkeeping(FabricState after, FabricState before) {
         return new StateTransaction(after, before.revision(), before.time(), Actor.system("test"))
                 .toState(before.requests(), before.audit(), after.routineAudit());

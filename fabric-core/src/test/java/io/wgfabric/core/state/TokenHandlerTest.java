@@ -1,6 +1,7 @@
 package io.wgfabric.core.state;
 
 import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
+import static io.wgfabric.core.state.TestStateMachine.peerActor;
 import static io.wgfabric.core.state.TestStateMachine.reasonOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -18,6 +19,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.state.model.FabricState;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 class TokenHandlerTest {
@@ -60,7 +62,7 @@ class TokenHandlerTest {
     @Test
     void rejectsRevokedToken() {
         TokenId token = machine.token(1, Role.PEER, 5);
-        machine.apply(SYSTEM, new Command.RevokeToken(token, false)).orThrow();
+        machine.commit(new Command.RevokeToken(token, false));
         assertEquals(Reason.TOKEN_REVOKED, reasonOf(machine.join(token, 1)));
     }
 
@@ -78,18 +80,9 @@ class TokenHandlerTest {
     @Test
     void rejectsNotYetValidToken() {
         InternalCommand.CreateToken template = machine.createToken(1, Role.PEER, 1);
-        machine.apply(
-                        SYSTEM,
-                        new InternalCommand.CreateToken(
-                                template.token(),
-                                template.role(),
-                                machine.now.plusSeconds(60),
-                                template.ttl(),
-                                1,
-                                template.tags(),
-                                null,
-                                false))
-                .orThrow();
+        Instant notBefore = machine.now.plusSeconds(60);
+        machine.commit(new InternalCommand.CreateToken(
+                template.token(), template.role(), notBefore, template.ttl(), 1, template.tags(), null, false));
         assertEquals(Reason.TOKEN_NOT_YET_VALID, reasonOf(machine.join(template.token(), 1)));
     }
 
@@ -129,16 +122,10 @@ class TokenHandlerTest {
         TokenId token = machine.token(1, Role.PEER, 5);
         machine.join(token, 1).orThrow();
         FabricState before = machine.state;
-        Outcome outcome = machine.apply(
-                new Actor(Actor.Kind.TOKEN, token.text(), ""),
-                new InternalCommand.JoinNode(
-                        token,
-                        NodeId.of(2),
-                        Role.PEER,
-                        before.find(NodeId.of(1)).orElseThrow().name(),
-                        TestStateMachine.keys(2),
-                        before.find(NodeId.of(1)).orElseThrow().endpoints(),
-                        null));
+        Node first = machine.node(1);
+        Command join = new InternalCommand.JoinNode(
+                token, NodeId.of(2), Role.PEER, first.name(), TestStateMachine.keys(2), first.endpoints(), null);
+        Outcome outcome = machine.apply(new Actor(Actor.Kind.TOKEN, token.text(), ""), join);
         assertEquals(Reason.NAME_TAKEN, reasonOf(outcome));
         assertEquals(before.nodes(), machine.state.nodes());
         assertEquals(before.tokens(), machine.state.tokens());
@@ -164,7 +151,7 @@ class TokenHandlerTest {
         machine.join(token, 1).orThrow();
         machine.join(token, 2).orThrow();
         machine.join(otherToken, 3).orThrow();
-        machine.apply(SYSTEM, new Command.RevokeToken(token, true)).orThrow();
+        machine.commit(new Command.RevokeToken(token, true));
         assertFalse(machine.node(1).isActive());
         assertFalse(machine.node(2).isActive());
         assertTrue(machine.node(3).isActive());
@@ -173,19 +160,18 @@ class TokenHandlerTest {
     @Test
     void tokenWithFixedAddressAssignsThatAddress() {
         Address fixedAddress = Address.parse("10.0.0.77");
-        machine.apply(SYSTEM, machine.createTokenWithAddress(1, fixedAddress)).orThrow();
+        machine.commit(machine.createTokenWithAddress(1, fixedAddress));
         machine.join(TokenId.of(1), 1).orThrow();
         assertEquals(fixedAddress, machine.node(1).addresses().get(0));
-        assertEquals(
-                Reason.ADDRESS_TAKEN, reasonOf(machine.apply(SYSTEM, machine.createTokenWithAddress(2, fixedAddress))));
+        machine.assertRejects(Reason.ADDRESS_TAKEN, SYSTEM, machine.createTokenWithAddress(2, fixedAddress));
     }
 
     @Test
     void peerCannotCreateTokens() {
         TokenId token = machine.token(1, Role.PEER, 5);
         machine.join(token, 1).orThrow();
-        Actor peer = new Actor(Actor.Kind.PEER, NodeId.of(1).text(), "");
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(peer, machine.createToken(2, Role.PEER, 1))));
+        Actor peer = peerActor(1);
+        machine.assertRejects(Reason.NOT_ALLOWED, peer, machine.createToken(2, Role.PEER, 1));
     }
 
     @Test
@@ -193,9 +179,9 @@ class TokenHandlerTest {
         TokenId token = machine.token(1, Role.PEER, 5);
         machine.join(token, 1).orThrow();
         machine.join(token, 2).orThrow();
-        Actor peer = new Actor(Actor.Kind.PEER, NodeId.of(1).text(), "");
-        assertEquals(Reason.NOT_ALLOWED, reasonOf(machine.apply(peer, new Command.RemoveNode(NodeId.of(2), "no"))));
-        machine.apply(peer, new Command.RemoveNode(NodeId.of(1), "leaves")).orThrow();
+        Actor peer = peerActor(1);
+        machine.assertRejects(Reason.NOT_ALLOWED, peer, new Command.RemoveNode(NodeId.of(2), "no"));
+        machine.commit(peer, new Command.RemoveNode(NodeId.of(1), "leaves"));
         assertTrue(machine.state.find(NodeId.of(1)).isEmpty());
     }
 
@@ -203,10 +189,9 @@ class TokenHandlerTest {
     void lastManagerCannotBeRemoved() {
         TokenId token = machine.token(1, Role.MGMT, 5);
         machine.join(token, 1, Role.MGMT).orThrow();
-        assertEquals(
-                Reason.LAST_MANAGER, reasonOf(machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "oops"))));
+        machine.assertRejects(Reason.LAST_MANAGER, SYSTEM, new Command.RemoveNode(NodeId.of(1), "oops"));
         machine.join(token, 2, Role.MGMT).orThrow();
-        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(1), "replaced")).orThrow();
+        machine.commit(new Command.RemoveNode(NodeId.of(1), "replaced"));
         Node remaining = machine.node(2);
         assertTrue(remaining.isManager());
     }

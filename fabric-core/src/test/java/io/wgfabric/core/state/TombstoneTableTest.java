@@ -1,6 +1,5 @@
 package io.wgfabric.core.state;
 
-import static io.wgfabric.core.state.TestStateMachine.SYSTEM;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,21 +13,15 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.StateCodec;
 import io.wgfabric.core.replica.StateView;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class TombstoneTableTest {
     private final TestStateMachine machine = TestStateMachine.bootstrapped("10.0.0.0/8");
-    private TokenId token = TokenId.of(1);
-
-    @BeforeEach
-    void createToken() {
-        token = machine.token(1, Role.PEER, 0);
-    }
+    private TokenId token = machine.token(1, Role.PEER, 0);
 
     private void joinAndRemove(long id) {
         machine.join(token, id).orThrow();
-        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(id), "broken")).orThrow();
+        machine.commit(new Command.RemoveNode(NodeId.of(id), "broken"));
     }
 
     private List<NodeId> visibleTombstones() {
@@ -41,7 +34,7 @@ class TombstoneTableTest {
         machine.join(token, 1).orThrow();
         machine.now = machine.now.plusSeconds(5);
         Actor self = new Actor(Actor.Kind.PEER, NodeId.of(1).text(), "192.0.2.1");
-        machine.apply(self, new Command.RemoveNode(NodeId.of(1), "left")).orThrow();
+        machine.commit(self, new Command.RemoveNode(NodeId.of(1), "left"));
         RemovedNode removed =
                 new StateView(machine.state).removedNode(NodeId.of(1)).orElseThrow();
         assertEquals(machine.now, removed.removed());
@@ -69,21 +62,15 @@ class TombstoneTableTest {
         token = machine.token(2, Role.PEER, 0);
         machine.join(token, 2).orThrow();
         machine.now = machine.now.plus(Limits.TOMBSTONE_RETENTION).minusMillis(1);
-        machine.apply(
-                        SYSTEM,
-                        new InternalCommand.UpdateNode(
-                                NodeId.of(2), machine.node(2).endpoints(), null))
-                .orThrow();
+        Command update =
+                new InternalCommand.UpdateNode(NodeId.of(2), machine.node(2).endpoints(), null);
+        machine.commit(update);
         assertEquals(List.of(NodeId.of(1)), visibleTombstones());
         machine.now = machine.now.plusMillis(1);
-        machine.apply(
-                        SYSTEM,
-                        new InternalCommand.UpdateNode(
-                                NodeId.of(2), machine.node(2).endpoints(), null))
-                .orThrow();
+        machine.commit(update);
         assertEquals(List.of(), visibleTombstones());
         machine.now = machine.now.plusMillis(1);
-        machine.apply(SYSTEM, new Command.RemoveNode(NodeId.of(2), "broken")).orThrow();
+        machine.commit(new Command.RemoveNode(NodeId.of(2), "broken"));
         assertEquals(1, machine.state.removed().nodes().order().size());
     }
 

@@ -23,10 +23,7 @@ class HeartbeatTest {
                 .isConvergedAt(new StateVersion(targetEpoch, new Revision(target)));
     }
 
-    /**
-     * Verifies that a node with a netmap from before a cluster recovery never counts as up to date. A higher revision
-     * from a previous epoch must not allow an interface to be rekeyed.
-     */
+    /** A higher revision from before a cluster recovery must not allow a WireGuard interface to be rekeyed. */
     @Test
     void nodeInOldEpochIsNeverConverged() {
         assertFalse(convergedAt(1, 900, 2, 40));
@@ -79,10 +76,8 @@ class HeartbeatTest {
 
     @Test
     void parsesHeartbeatWithoutPairReports() {
-        Heartbeat old = Json.mapper()
-                .readValue(
-                        "{\"epoch\":1,\"applied\":0,\"settled\":0,\"version\":\"1\",\"backend\":\"test\",\"peers\":0}",
-                        Heartbeat.class);
+        String json = "{\"epoch\":1,\"applied\":0,\"settled\":0,\"version\":\"1\",\"backend\":\"test\",\"peers\":0}";
+        Heartbeat old = Json.mapper().readValue(json, Heartbeat.class);
         assertNull(old.pairs());
         assertNull(withPairs(List.of(TunnelReport.direct(NodeId.of(2), null)))
                 .withoutPairs()
