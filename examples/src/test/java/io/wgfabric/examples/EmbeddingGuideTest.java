@@ -43,18 +43,14 @@ class EmbeddingGuideTest {
         return pattern.matcher(text).results().map(match -> match.group(1)).toList();
     }
 
-    /**
-     * Verifies that the documented examples compile and print the documented output. The guide's servers need fixed
-     * ports, so this test only compiles them. {@code .ci/release} runs them.
-     */
+    /** The guide's servers need fixed ports, so this test only compiles them; {@code .ci/release} runs them. */
     @Test
     void examplesCompileAndPrintDocumentedOutput(@TempDir Path directory) throws IOException {
         List<String> arguments = new ArrayList<>(
                 List.of("-d", directory.toString(), "-proc:none", "-cp", System.getProperty("java.class.path")));
         for (String program : codeBlocks("docs/EMBEDDING.md", "java")) {
-            arguments.add(Files.writeString(
-                            directory.resolve(findAll(CLASS, program).get(0) + ".java"), program)
-                    .toString());
+            Path source = directory.resolve(findAll(CLASS, program).get(0) + ".java");
+            arguments.add(Files.writeString(source, program).toString());
         }
         assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)));
         String classPath = directory + ":" + System.getProperty("java.class.path");
@@ -67,10 +63,8 @@ class EmbeddingGuideTest {
     /** Runs a program in a new JVM and returns its standard output. */
     private static String run(String classPath, String mainClass) {
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-        ExternalCommands.Result result = ExternalCommands.run(
-                PROGRAM_TIMEOUT,
-                Map.of(),
-                ExternalCommands.args(java, JvmCommands.FAST_STARTUP, "-cp", classPath, mainClass));
+        var command = ExternalCommands.args(java, JvmCommands.FAST_STARTUP, "-cp", classPath, mainClass);
+        ExternalCommands.Result result = ExternalCommands.run(PROGRAM_TIMEOUT, Map.of(), command);
         assertTrue(result.ok(), result.err());
         return result.out();
     }
@@ -83,7 +77,6 @@ class EmbeddingGuideTest {
         blocks.forEach(block -> assertTrue(guide.contains(stripIndentation(block)), block));
     }
 
-    /** Strips indentation, which differs between the documents. */
     private static String stripIndentation(String code) {
         return code.lines().map(String::strip).collect(Collectors.joining("\n", "\n", "\n"));
     }

@@ -15,11 +15,9 @@ final class FakeEdgeBox {
 
     static IdentityStore join(Path directory, String name, String token) throws IOException {
         NodeStore store = new NodeStore(directory.resolve(name));
-        JoinClient.join(
-                store,
-                new JoinClient.JoinOptions(
-                        token, Role.PEER, new NodeName(name), null, 51820, 51821, null, null, List.of()),
-                line -> {});
+        var options = new JoinClient.JoinOptions(
+                token, Role.PEER, new NodeName(name), null, 51820, 51821, null, null, List.of());
+        JoinClient.join(store, options, line -> {});
         return store.identityStore();
     }
 }

@@ -87,24 +87,16 @@ class ServerAdaptersTest {
             AutoCloseable server = mount(serverType, manager);
             try (server) {
                 EmbeddedFabric fabric = manager.ready().join();
-                String token = fabric.tokens()
-                        .issue(
-                                Actor.application("test"),
-                                new RequestId("1"),
-                                CreateTokenRequest.builder().uses(2).build())
-                        .toCompletableFuture()
-                        .join()
-                        .text();
+                CreateTokenRequest twoUses =
+                        CreateTokenRequest.builder().uses(2).build();
+                var issued = fabric.tokens().issue(Actor.application("test"), new RequestId("1"), twoUses);
+                String token = issued.toCompletableFuture().join().text();
                 IdentityStore box = FakeEdgeBox.join(directory, "box-1", token);
-                ClusterTrustManager trust = new ClusterTrustManager(
-                        box.trustBundle().activeCa(), box.identity().cluster(), any -> true, InstantSource.system());
-                TestHttpClient agent = new TestHttpClient(
-                        self,
-                        TlsContexts.context(
-                                box.tlsKey(),
-                                box.certificate(),
-                                box.trustBundle().activeCa(),
-                                trust));
+                var ca = box.trustBundle().activeCa();
+                ClusterTrustManager trust =
+                        new ClusterTrustManager(ca, box.identity().cluster(), any -> true, InstantSource.system());
+                TestHttpClient agent =
+                        new TestHttpClient(self, TlsContexts.context(box.tlsKey(), box.certificate(), ca, trust));
 
                 Iterator<String> lines = agent.send("GET", "/v1/watch", "", BodyHandlers.ofLines())
                         .body()
@@ -115,12 +107,8 @@ class ServerAdaptersTest {
 
                 Bytes request =
                         Certificates.createCsr(new KeyPair(box.certificate().getPublicKey(), box.tlsKey()));
-                assertEquals(
-                        200,
-                        agent.status(
-                                "POST",
-                                "/v1/nodes/box-1/certificate",
-                                Json.mapper().writeValueAsString(new CertificateRequest(request))));
+                String renewal = Json.mapper().writeValueAsString(new CertificateRequest(request));
+                assertEquals(200, agent.status("POST", "/v1/nodes/box-1/certificate", renewal));
                 assertEquals(200, agent.status("HEAD", "/v1/status", ""));
                 assertEquals(403, agent.status("GET", "/v1/nodes/box-2", ""));
                 assertEquals(404, agent.status("GET", "/v1/nothing", ""));

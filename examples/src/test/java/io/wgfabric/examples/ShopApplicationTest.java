@@ -12,9 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests both example shops as processes on loopback addresses. {@link ShopEndToEndTest} tests them with real agents.
- */
+/** Tests both example shops as processes on loopback. {@link ShopEndToEndTest} tests them with real agents. */
 @Tag("host")
 class ShopApplicationTest {
     private static FabricCluster start(Class<?> application, int members) {
@@ -27,10 +25,9 @@ class ShopApplicationTest {
     private static void assertSellsBox(FabricNode member, Path directory) throws IOException {
         FakeEdgeBox.join(directory, "box-1", ShopTestDriver.sell(member, "acme", "4711", 1));
         assertEquals("box-1", ShopTestDriver.boxes(member, "acme").at("/0/name").asString());
-        assertTrue(ShopTestDriver.boxes(member, "acme")
-                .at("/0/addresses/0")
-                .asString()
-                .startsWith("10.120.0."));
+        String address =
+                ShopTestDriver.boxes(member, "acme").at("/0/addresses/0").asString();
+        assertTrue(address.startsWith("10.120.0."));
         assertEquals(0, ShopTestDriver.boxes(member, "globex").size());
         assertTrue(ShopTestDriver.request(member, "wrong key", "GET", "acme/boxes")
                 .reason()

@@ -19,9 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests the example shop end to end, with three server processes and real agents in network namespaces. Requires root.
- */
+/** Tests the example shop with three server processes and real agents in network namespaces. Requires root. */
 @Tag("embedding")
 class ShopEndToEndTest {
     /** The number of edge boxes that each of the two test customers orders. */
@@ -40,15 +38,15 @@ class ShopEndToEndTest {
             for (FabricNode member : shop.managers()) {
                 member.kill();
                 FabricNode other = shop.manager();
-                report(
-                        "time to commit an order without " + member,
-                        Durations.measure(() -> ShopTestDriver.sell(other, "acme", "without-" + member, 1)));
+                Runnable order = () -> ShopTestDriver.sell(other, "acme", "without-" + member, 1);
+                report("time to commit an order without " + member, Durations.measure(order));
                 assertConnected(globex);
-                FabricNode lateBox = shop.addPeer(
-                        new JoinToken("late", ShopTestDriver.sell(other, "globex", "late-" + member, 1)), List.of());
+                String token = ShopTestDriver.sell(other, "globex", "late-" + member, 1);
+                FabricNode lateBox = shop.addPeer(new JoinToken("late", token), List.of());
+                Address target = globex.get(0).v4();
                 report(
                         "time until a new box reaches another box",
-                        lateBox.machine().awaitPing(globex.get(0).v4()));
+                        lateBox.machine().awaitPing(target));
                 member.restart();
             }
             shop.managers().forEach(FabricNode::kill);
@@ -93,10 +91,7 @@ class ShopEndToEndTest {
                         () -> box.machine().unreachable(addresses).isEmpty()));
     }
 
-    /**
-     * Waits until every edge box has a WireGuard session with all hubs. Otherwise packets lost while reconnecting would
-     * be attributed to a key rotation.
-     */
+    /** Waits until every box has a session with all hubs, so that reconnecting is not mistaken for rotation loss. */
     private static void awaitAllHubs(List<FabricNode> boxes) {
         String countSessions = "wg show wgf0 latest-handshakes | grep -cvw 0 || :";
         for (FabricNode box : boxes) {

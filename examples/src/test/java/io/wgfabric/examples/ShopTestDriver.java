@@ -17,50 +17,33 @@ import tools.jackson.databind.JsonNode;
 final class ShopTestDriver {
     private static final String STAFF_KEY = "test staff key";
 
-    /**
-     * The JVM option that disables DNS lookups. The JDK server does a reverse lookup for each client, and the test
-     * network has no DNS server.
-     */
+    /** Disables the JDK server's reverse DNS lookup of each client, because the test network has no DNS server. */
     private static final String NO_DNS_OPTION = "-Djdk.net.hosts.file=/etc/hosts";
 
     private ShopTestDriver() {}
 
-    /**
-     * Starts the shop.
-     *
-     * @param extraEnvironment returns additional environment variables for the member at an address
-     */
+    /** Starts the shop; {@code extraEnvironment} gives further variables for the member at an address. */
     static FabricCluster start(
             FabricCluster.Builder plan, Class<?> application, Function<Address, List<String>> extraEnvironment) {
-        return plan.withEmbeddedApp(
-                        "Shop is ready.",
-                        (self, members) -> ExternalCommands.args(
-                                "env",
-                                "SHOP_MEMBERS="
-                                        + members.stream()
-                                                .map(Address::toString)
-                                                .collect(Collectors.joining(",")),
-                                "SHOP_SECRET=" + "0123456789abcdef".repeat(2),
-                                "SHOP_KEY=" + STAFF_KEY,
-                                extraEnvironment.apply(self.address()),
-                                JvmCommands.forMainClass(
-                                        ExternalCommands.args(JvmCommands.FAST_STARTUP, NO_DNS_OPTION), application)))
+        return plan.withEmbeddedApp("Shop is ready.", (self, members) -> {
+                    String addresses = members.stream().map(Address::toString).collect(Collectors.joining(","));
+                    var jvmOptions = ExternalCommands.args(JvmCommands.FAST_STARTUP, NO_DNS_OPTION);
+                    return ExternalCommands.args(
+                            "env",
+                            "SHOP_MEMBERS=" + addresses,
+                            "SHOP_SECRET=" + "0123456789abcdef".repeat(2),
+                            "SHOP_KEY=" + STAFF_KEY,
+                            extraEnvironment.apply(self.address()),
+                            JvmCommands.forMainClass(jvmOptions, application));
+                })
                 .start();
     }
 
     static ExternalCommands.Result request(FabricNode member, String key, String method, String path) {
+        String header = EdgeBoxShop.KEY_HEADER + ": " + key;
+        String url = "https://" + member.apiAddress() + "/customers/" + path;
         return member.machine()
-                .run(
-                        "curl",
-                        "-ksS",
-                        "--fail-with-body",
-                        "--noproxy",
-                        "*",
-                        "-X",
-                        method,
-                        "-H",
-                        EdgeBoxShop.KEY_HEADER + ": " + key,
-                        "https://" + member.apiAddress() + "/customers/" + path);
+                .run("curl", "-ksS", "--fail-with-body", "--noproxy", "*", "-X", method, "-H", header, url);
     }
 
     /** Places an order and retries until it succeeds, as a client would on a 503 during an election. */

@@ -65,19 +65,15 @@ public final class JGroupsLog implements ReplicatedLog {
     }
 
     /**
-     * Starts the Raft log, using the state machine that was registered through a jgroups-raft handle. Register it with
-     * {@code new RaftHandle(channel(), stateMachine)}. Users of jgroups-raft call this instead of connecting the
-     * channel.
+     * Starts the log with the jgroups-raft state machine that was passed to {@code new RaftHandle(channel(), machine)}.
+     * Call this instead of connecting the channel.
      */
     public void start() {
         StateMachine stateMachine = Objects.requireNonNull(node.raft().stateMachine(), "the state machine is not set");
         node.start(new JGroupsStateMachineAdapter(stateMachine));
     }
 
-    /**
-     * Returns this member's JGroups channel, for use with a {@code RaftHandle}. The log connects the channel on start
-     * and closes it on close.
-     */
+    /** Returns the JGroups channel for a {@code RaftHandle}. The log connects it on start and closes it on close. */
     public JChannel channel() {
         return node.channel();
     }
@@ -159,10 +155,7 @@ public final class JGroupsLog implements ReplicatedLog {
         node.close();
     }
 
-    /**
-     * Builder for a {@link JGroupsLog}. The cluster name, member ID, bind address, data directory and member addresses
-     * are required.
-     */
+    /** Builds a {@link JGroupsLog}. Cluster name, member ID, bind address, directory and members are required. */
     public static final class Builder {
         private static final Pattern NAME_PATTERN = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
 
@@ -211,10 +204,7 @@ public final class JGroupsLog implements ReplicatedLog {
             return this;
         }
 
-        /**
-         * Sets this member's ID: 1 to 64 letters, digits, dots, dashes or underscores. The ID must be unique and must
-         * never change.
-         */
+        /** Sets this member's unique, permanent ID: 1 to 64 letters, digits, dots, dashes or underscores. */
         public Builder self(String id) {
             self = checkName(id);
             return this;
@@ -240,19 +230,13 @@ public final class JGroupsLog implements ReplicatedLog {
             return this;
         }
 
-        /**
-         * Sets the data directory for the term, vote, log and snapshots. It is created if missing and can be used by
-         * only one process at a time.
-         */
+        /** Sets the Raft data directory. It is created if missing, and only one process can use it at a time. */
         public Builder directory(Path path) {
             directory = path;
             return this;
         }
 
-        /**
-         * Sets the supplier of member addresses. It is called for every discovery round, so the addresses may change;
-         * it must not block.
-         */
+        /** Sets the supplier of the members' current addresses. It is called repeatedly and must not block. */
         public Builder members(Supplier<List<InetSocketAddress>> supplier) {
             members = supplier;
             return this;
@@ -360,9 +344,7 @@ public final class JGroupsLog implements ReplicatedLog {
             return this;
         }
 
-        /**
-         * Sets the maximum number of pending appends on this member; further appends are rejected. The default is 8192.
-         */
+        /** Sets the number of pending appends above which this member rejects new ones. The default is 8192. */
         public Builder maxPending(int commands) {
             maxPending = commands;
             return this;
@@ -379,19 +361,15 @@ public final class JGroupsLog implements ReplicatedLog {
                 throw new ReplicatedLogException(
                         Outcome.NOT_APPLIED, "an advertised address is required when binding to all interfaces");
             }
-            SSLContext context = tls;
-            if (context == null) {
-                boolean loopback = address.getAddress().isLoopbackAddress();
-                if (!plaintext || !loopback) {
-                    throw new ReplicatedLogException(
-                            Outcome.NOT_APPLIED, "TLS is required; plaintext is allowed only on the loopback address");
-                }
+            if (tls == null && !(plaintext && address.getAddress().isLoopbackAddress())) {
+                throw new ReplicatedLogException(
+                        Outcome.NOT_APPLIED, "TLS is required; plaintext is allowed only on the loopback address");
             }
             TransportConfig transport = new TransportConfig(
                     address,
                     advertised,
                     Objects.requireNonNull(members, "members"),
-                    context,
+                    tls,
                     memberIdExtractor,
                     sourceFilter);
             return new JGroupsLog(new RaftNode(

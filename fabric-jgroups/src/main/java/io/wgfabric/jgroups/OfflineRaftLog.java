@@ -32,8 +32,7 @@ public final class OfflineRaftLog implements Closeable {
     /**
      * Opens the log that {@link JGroupsLog} stored under this cluster name and member ID.
      *
-     * @throws IOException if the log is in use, is corrupt or belongs to another member; the message explains what to
-     *     do
+     * @throws IOException if the log is in use, is corrupt or belongs to another member
      */
     public static OfflineRaftLog open(Path directory, String cluster, String self) throws IOException {
         return new OfflineRaftLog(WriteAheadLog.open(directory, WriteAheadLog.owner(cluster, self)), self);

@@ -1,6 +1,4 @@
-/**
- * The Raft-replicated log and its JGroups integration. {@link io.wgfabric.jgroups.JGroupsLog} is the only entry point.
- */
+/** The Raft log and its JGroups integration. The entry point is {@link io.wgfabric.jgroups.JGroupsLog}. */
 @NullMarked
 package io.wgfabric.jgroups;
 

@@ -1,12 +1,14 @@
 package io.wgfabric.jgroups;
 
-import static org.awaitility.Awaitility.await;
+import static io.wgfabric.jgroups.RaftTestCluster.awaitStable;
+import static io.wgfabric.jgroups.RaftTestCluster.awaitUntil;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.wgfabric.core.log.RaftMemberStatus;
+import io.wgfabric.jgroups.RaftTestCluster.TestMember;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -23,10 +25,9 @@ class ClusterBootstrapSafetyTest {
             cluster.startVoters("a", "b", "c");
             assertEquals("1", cluster.node("b").append("one"));
             cluster.stop("a");
-            RaftTestCluster.TestMember restarted =
+            TestMember restarted =
                     cluster.start("a", builder -> builder.bootstrap().directory(directory.resolve("new disk")));
-            await().atMost(RaftTestCluster.TIMEOUT)
-                    .until(() -> restarted.log().status().appliedIndex() > 0);
+            awaitUntil(() -> restarted.log().status().appliedIndex() > 0);
             assertEquals("2", cluster.node("b").append("two"));
             cluster.awaitConvergence();
             cluster.stop("c");
@@ -34,13 +35,12 @@ class ClusterBootstrapSafetyTest {
         }
     }
 
-    /** Verifies that members that connect before the cluster is bootstrapped still learn its random ID. */
     @Test
     void membersStartedBeforeBootstrapLearnBootstrapId(@TempDir Path directory) throws Exception {
         try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
             cluster.start("b");
             cluster.start("c");
-            RaftTestCluster.TestMember bootstrapMember = cluster.bootstrap("a");
+            TestMember bootstrapMember = cluster.bootstrap("a");
             bootstrapMember.addVoter("b");
             bootstrapMember.addVoter("c");
             assertEquals("1", cluster.node("b").append("one"));
@@ -57,22 +57,17 @@ class ClusterBootstrapSafetyTest {
                 RaftTestCluster otherCluster = new RaftTestCluster(directory, cluster.name())) {
             cluster.startVoters("a", "b");
             assertEquals("1", cluster.node("b").append("one"));
-            RaftTestCluster.TestMember other = otherCluster.bootstrap("z");
+            TestMember other = otherCluster.bootstrap("z");
             assertEquals("1", other.append("other cluster 1"));
             // Let the two clusters discover each other.
             List<InetSocketAddress> otherAddresses = List.copyOf(otherCluster.addresses());
             otherCluster.addresses().addAll(cluster.addresses());
             cluster.addresses().addAll(otherAddresses);
-            await().during(Duration.ofSeconds(2))
-                    .atMost(RaftTestCluster.TIMEOUT)
-                    .until(() -> other.log().status().connected().equals(Set.of("z")) && other.isLeader());
+            awaitStable(() -> other.connected().equals(Set.of("z")) && other.isLeader());
             assertEquals("2", cluster.node("a").append("two"));
             assertEquals("2", other.append("other cluster 2"));
-            assertEquals(
-                    List.of(),
-                    List.of("a", "b").stream()
-                            .filter(id -> RaftTestCluster.hasRole(cluster.node(id), RaftMemberStatus.Role.HALTED))
-                            .toList());
+            assertFalse(cluster.node("a").hasRole(RaftMemberStatus.Role.HALTED));
+            assertFalse(cluster.node("b").hasRole(RaftMemberStatus.Role.HALTED));
         }
     }
 }

@@ -1,5 +1,8 @@
 package io.wgfabric.jgroups;
 
+import static io.wgfabric.jgroups.RaftTestCluster.TIMEOUT;
+import static io.wgfabric.jgroups.RaftTestCluster.failure;
+import static io.wgfabric.jgroups.RaftTestCluster.get;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -20,7 +23,6 @@ import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.InternalCommand;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -36,9 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that forwarded commands are applied exactly once when the leader process is killed while they are in flight.
- */
+/** Tests that forwarded commands are applied exactly once when the leader is killed while they are in flight. */
 @Tag("integration")
 class ExactlyOnceForwardingTest {
     private static final int COMMANDS = 400;
@@ -46,21 +46,15 @@ class ExactlyOnceForwardingTest {
 
     @Test
     void retryAfterLeaderCrashReturnsOriginalOutcome(@TempDir Path directory) throws Exception {
-        List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
-        String name = "once-" + Long.toHexString(System.nanoTime());
-        try (RaftMemberProcess a =
-                        RaftMemberProcess.start(name, "a", addresses.get(0), directory.resolve("a"), true, addresses);
-                ReplicatedFabric b =
-                        ReplicatedFabric.open(log(name, "b", addresses, 1, directory), InstantSource.system());
-                ReplicatedFabric c =
-                        ReplicatedFabric.open(log(name, "c", addresses, 2, directory), InstantSource.system())) {
+        LoopbackMembers members = LoopbackMembers.allocate("once");
+        try (RaftMemberProcess a = members.startProcess("a", directory);
+                ReplicatedFabric b = ReplicatedFabric.open(members.newLog("b", directory), InstantSource.system());
+                ReplicatedFabric c = ReplicatedFabric.open(members.newLog("c", directory), InstantSource.system())) {
             await().atMost(Duration.ofSeconds(20))
                     .until(() -> "a".equals(b.log().status().leader()));
-            b.log().addVoter("b", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
-            b.log().addVoter("c", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
-            b.submit(SYSTEM, new RequestId("bootstrap"), bootstrap())
-                    .toCompletableFuture()
-                    .get(15, TimeUnit.SECONDS);
+            get(b.log().addVoter("b", TIMEOUT));
+            get(b.log().addVoter("c", TIMEOUT));
+            get(b.submit(SYSTEM, new RequestId("bootstrap"), bootstrap()));
             List<CompletableFuture<Outcome>> firstAttempts = new ArrayList<>();
             for (int i = 0; i < COMMANDS; i++) {
                 firstAttempts.add(createToken(b, i));
@@ -82,14 +76,12 @@ class ExactlyOnceForwardingTest {
             System.out.println(
                     "figure: leader killed: " + completed + " of " + COMMANDS + " commands completed without a retry");
             assertTrue(completed > 0);
-            b.freshView().toCompletableFuture().get(15, TimeUnit.SECONDS);
+            get(b.freshView());
             assertEquals(COMMANDS, b.view().tokens().size());
-            assertEquals(
-                    COMMANDS,
-                    b.view().audit().stream()
-                            .filter(entry -> entry.action().equals("create-token"))
-                            .count());
-            c.freshView().toCompletableFuture().get(15, TimeUnit.SECONDS);
+            var creations =
+                    b.view().audit().stream().filter(entry -> entry.action().equals("create-token"));
+            assertEquals(COMMANDS, creations.count());
+            get(c.freshView());
             assertEquals(b.view().digest(), c.view().digest());
         }
     }
@@ -119,17 +111,5 @@ class ExactlyOnceForwardingTest {
                 new TreeMap<>(),
                 new TreeMap<>(),
                 new Operator(OperatorId.of(1), "admin", Operator.AccessLevel.ADMIN, Bytes.of(new byte[32])));
-    }
-
-    private static JGroupsLog log(
-            String cluster, String id, List<InetSocketAddress> addresses, int index, Path directory) {
-        return JGroupsLog.builder()
-                .cluster(cluster)
-                .self(id)
-                .bind(addresses.get(index))
-                .directory(directory.resolve(id))
-                .members(() -> addresses)
-                .plaintext()
-                .build();
     }
 }

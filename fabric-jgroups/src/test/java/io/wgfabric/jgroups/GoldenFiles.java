@@ -14,7 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -81,13 +81,12 @@ public final class GoldenFiles {
 
     /** Returns the names of the golden files in a directory. */
     public static Set<String> names(String directory) {
-        TreeSet<String> names = new TreeSet<>();
         try (Stream<Path> files = Files.list(ROOT.resolve(directory))) {
-            files.forEach(file -> names.add(String.valueOf(file.getFileName()).replaceFirst("\\.hex$", "")));
+            return files.map(file -> String.valueOf(file.getFileName()).replaceFirst("\\.hex$", ""))
+                    .collect(Collectors.toSet());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return names;
     }
 
     /** Returns a deep string representation of a value, including array contents. */

@@ -1,10 +1,11 @@
 package io.wgfabric.jgroups;
 
+import static io.wgfabric.jgroups.RaftTestCluster.TIMEOUT;
+import static io.wgfabric.jgroups.RaftTestCluster.awaitUntil;
+import static io.wgfabric.jgroups.RaftTestCluster.failure;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.core.log.LogMetricsListener;
 import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.jgroups.RaftTestCluster.TestMember;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,7 +22,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -48,26 +49,21 @@ class JGroupsLogTest {
         cluster.close();
     }
 
-    private static ReplicatedLogException failure(CompletableFuture<?> future) throws Exception {
-        ExecutionException thrown = assertThrows(ExecutionException.class, () -> future.get(20, TimeUnit.SECONDS));
-        return assertInstanceOf(ReplicatedLogException.class, thrown.getCause());
-    }
-
     @Test
     void singleMemberKeepsStateAcrossRestart() throws Exception {
-        RaftTestCluster.TestMember a = cluster.bootstrap("a");
+        TestMember a = cluster.bootstrap("a");
         assertEquals("1", a.append("one"));
         assertEquals("2", a.append("two"));
         cluster.stop("a");
-        RaftTestCluster.TestMember restarted = cluster.start("a");
-        await().atMost(RaftTestCluster.TIMEOUT).until(restarted::isLeader);
+        TestMember restarted = cluster.start("a");
+        awaitUntil(restarted::isLeader);
         assertEquals("3", restarted.append("three"));
         assertEquals(List.of("one", "two", "three"), restarted.replica().commands());
     }
 
     @Test
     void reportsLatenciesToMeter() throws Exception {
-        RaftTestCluster.TestMember a = cluster.bootstrap("a");
+        TestMember a = cluster.bootstrap("a");
         List<String> events = new CopyOnWriteArrayList<>();
         a.log().setMetricsListener(new LogMetricsListener() {
             @Override
@@ -92,8 +88,7 @@ class JGroupsLogTest {
         });
         assertEquals(0, a.log().snapshotBytes());
         a.append("one");
-        await().atMost(RaftTestCluster.TIMEOUT)
-                .until(() -> events.equals(List.of("wrote 1 with latency", "committed with latency")));
+        awaitUntil(() -> events.equals(List.of("wrote 1 with latency", "committed with latency")));
         a.log().snapshot().toCompletableFuture().get(10, TimeUnit.SECONDS);
         assertEquals("snapshot with latency", events.get(2));
         assertTrue(a.log().snapshotBytes() > 0);
@@ -101,7 +96,7 @@ class JGroupsLogTest {
 
     @Test
     void growsFromOneToThreeVotersUnderLoad() throws Exception {
-        RaftTestCluster.TestMember a = cluster.bootstrap("a");
+        TestMember a = cluster.bootstrap("a");
         AtomicBoolean writing = new AtomicBoolean(true);
         CompletableFuture<List<String>> writer = CompletableFuture.supplyAsync(() -> {
             List<String> acknowledged = new ArrayList<>();
@@ -116,11 +111,11 @@ class JGroupsLogTest {
             }
             return acknowledged;
         });
-        RaftTestCluster.TestMember b = cluster.start("b");
-        await().atMost(RaftTestCluster.TIMEOUT).until(() -> b.replica().size() > 0);
-        assertTrue(RaftTestCluster.hasRole(b, RaftMemberStatus.Role.LEARNER));
+        TestMember b = cluster.start("b");
+        awaitUntil(() -> b.replica().size() > 0);
+        assertTrue(b.hasRole(RaftMemberStatus.Role.LEARNER));
         a.addVoter("b");
-        RaftTestCluster.TestMember c = cluster.start("c");
+        TestMember c = cluster.start("c");
         b.addVoter("c");
         writing.set(false);
         List<String> acknowledged = writer.get(20, TimeUnit.SECONDS);
@@ -132,12 +127,12 @@ class JGroupsLogTest {
 
     @Test
     void closingLeaderTransfersLeadership() throws Exception {
-        RaftTestCluster.TestMember a = cluster.startVoters("a", "b", "c");
+        TestMember a = cluster.startVoters("a", "b", "c");
         a.append("one");
         cluster.stop("a");
-        RaftTestCluster.TestMember b = cluster.node("b");
+        TestMember b = cluster.node("b");
         assertEquals("2", b.append("two"));
-        RaftTestCluster.TestMember restarted = cluster.start("a");
+        TestMember restarted = cluster.start("a");
         restarted.barrier();
         assertEquals(List.of("one", "two"), restarted.replica().commands());
         assertEquals(Set.of("a", "b", "c"), restarted.log().status().voters());
@@ -147,11 +142,10 @@ class JGroupsLogTest {
     void fullClusterRestartPreservesState() throws Exception {
         cluster.startVoters("a", "b", "c").append("one");
         List.of("a", "b", "c").forEach(cluster::stop);
-        RaftTestCluster.TestMember b = cluster.start("b");
-        ReplicatedLogException noQuorum = failure(
-                b.log().append("alone".getBytes(UTF_8), Duration.ofSeconds(1)).toCompletableFuture());
+        TestMember b = cluster.start("b");
+        ReplicatedLogException noQuorum = failure(b.appendAsync("alone", Duration.ofSeconds(1)));
         assertSame(ReplicatedLogException.Outcome.NOT_APPLIED, noQuorum.outcome(), noQuorum.toString());
-        RaftTestCluster.TestMember c = cluster.start("c");
+        TestMember c = cluster.start("c");
         assertEquals("2", c.append("two"));
         b.barrier();
         assertEquals(List.of("one", "two"), b.replica().commands());
@@ -159,23 +153,21 @@ class JGroupsLogTest {
 
     @Test
     void newMemberReceivesSnapshotWhenLogIsCompacted() throws Exception {
-        RaftTestCluster.TestMember a =
-                cluster.start("a", builder -> builder.bootstrap().snapshotEvery(100, 1 << 20, 10));
-        await().atMost(RaftTestCluster.TIMEOUT).until(a::isLeader);
+        TestMember a = cluster.bootstrap("a", builder -> builder.snapshotEvery(100, 1 << 20, 10));
         String large = "x".repeat(20_000);
         for (int i = 0; i < 130; i++) {
             a.append(i + large);
         }
         a.log().snapshot().toCompletableFuture().get(10, TimeUnit.SECONDS);
         a.append("after");
-        RaftTestCluster.TestMember b = cluster.start("b");
+        TestMember b = cluster.start("b");
         a.addVoter("b");
         cluster.awaitConvergence();
         assertEquals(1, b.replica().restoreCount());
         assertEquals(131, b.replica().size());
         cluster.stop("b");
         a.log().append("while b is down".getBytes(UTF_8), Duration.ofMillis(100));
-        RaftTestCluster.TestMember restarted = cluster.start("b");
+        TestMember restarted = cluster.start("b");
         restarted.barrier();
         assertTrue(restarted.replica().size() >= 131, "the snapshot must survive a restart");
         assertEquals(Set.of("a", "b"), restarted.log().status().voters());
@@ -183,25 +175,21 @@ class JGroupsLogTest {
 
     @Test
     void takesSnapshotsAutomatically() throws Exception {
-        RaftTestCluster.TestMember a =
-                cluster.start("a", builder -> builder.bootstrap().snapshotEvery(200, 1 << 20, 10));
-        await().atMost(RaftTestCluster.TIMEOUT).until(a::isLeader);
+        TestMember a = cluster.bootstrap("a", builder -> builder.snapshotEvery(200, 1 << 20, 10));
         List<CompletableFuture<byte[]>> futures = new ArrayList<>();
         for (int i = 0; i < 2000; i++) {
-            futures.add(a.log()
-                    .append(("c" + i).getBytes(UTF_8), RaftTestCluster.TIMEOUT)
-                    .toCompletableFuture());
+            futures.add(a.appendAsync("c" + i, TIMEOUT));
         }
         CompletableFuture.allOf(futures.toArray(new CompletableFuture<?>[0])).get(20, TimeUnit.SECONDS);
-        await().atMost(RaftTestCluster.TIMEOUT).until(() -> {
+        awaitUntil(() -> {
             try (var files = Files.list(directory.resolve("a"))) {
                 return files.anyMatch(file -> file.toString().endsWith(".snapshot"));
             }
         });
         cluster.stop("a");
-        RaftTestCluster.TestMember restarted = cluster.start("a");
+        TestMember restarted = cluster.start("a");
         assertEquals(1, restarted.replica().restoreCount());
-        await().atMost(RaftTestCluster.TIMEOUT).until(restarted::isLeader);
+        awaitUntil(restarted::isLeader);
         assertEquals("2001", restarted.append("last"));
         assertEquals(
                 IntStream.range(0, 2000).mapToObj(i -> "c" + i).toList(),
@@ -211,7 +199,7 @@ class JGroupsLogTest {
     @Test
     void forwardedAppendIsAppliedLocallyBeforeCompleting() throws Exception {
         cluster.startVoters("a", "b", "c");
-        RaftTestCluster.TestMember b = cluster.node("b");
+        TestMember b = cluster.node("b");
         assertFalse(b.isLeader());
         for (int i = 1; i <= 20; i++) {
             assertEquals(Integer.toString(i), b.append("forwarded " + i));
@@ -221,10 +209,10 @@ class JGroupsLogTest {
 
     @Test
     void barrierOnFollowerSeesAcknowledgedWrites() throws Exception {
-        RaftTestCluster.TestMember a = cluster.startVoters("a", "b", "c");
+        TestMember a = cluster.startVoters("a", "b", "c");
         for (int i = 1; i <= 20; i++) {
             a.append("write " + i);
-            RaftTestCluster.TestMember reader = cluster.node(i % 2 == 0 ? "b" : "c");
+            TestMember reader = cluster.node(i % 2 == 0 ? "b" : "c");
             reader.barrier();
             assertEquals(i, reader.replica().size());
         }
@@ -232,59 +220,49 @@ class JGroupsLogTest {
 
     @Test
     void removesVotersIncludingLeaderButNotLastVoter() throws Exception {
-        RaftTestCluster.TestMember a = cluster.startVoters("a", "b", "c");
-        a.log().removeVoter("a", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
-        await().atMost(RaftTestCluster.TIMEOUT)
-                .until(() -> cluster.node("b").log().status().voters().equals(Set.of("b", "c")));
+        TestMember a = cluster.startVoters("a", "b", "c");
+        a.removeVoter("a");
+        awaitUntil(() -> cluster.node("b").log().status().voters().equals(Set.of("b", "c")));
         cluster.stop("a");
-        RaftTestCluster.TestMember leader = cluster.leader();
+        TestMember leader = cluster.leader();
         assertTrue(Set.of("b", "c").contains(leader.id()));
         assertEquals("1", leader.append("without a"));
         String other = leader.id().equals("b") ? "c" : "b";
-        leader.log()
-                .removeVoter(other, RaftTestCluster.TIMEOUT)
-                .toCompletableFuture()
-                .get(15, TimeUnit.SECONDS);
+        leader.removeVoter(other);
         cluster.stop(other);
         assertEquals("2", leader.append("alone"));
-        ReplicatedLogException lastVoterFailure = failure(
-                leader.log().removeVoter(leader.id(), RaftTestCluster.TIMEOUT).toCompletableFuture());
+        ReplicatedLogException lastVoterFailure = failure(leader.log().removeVoter(leader.id(), TIMEOUT));
         assertSame(ReplicatedLogException.Outcome.NOT_APPLIED, lastVoterFailure.outcome());
     }
 
     @Test
     void requestsFailWithoutQuorum() throws Exception {
-        RaftTestCluster.TestMember a = cluster.startVoters("a", "b");
+        TestMember a = cluster.startVoters("a", "b");
         a.append("one");
         cluster.stop("b");
-        ReplicatedLogException rejection = failure(
-                a.log().append("two".getBytes(UTF_8), Duration.ofSeconds(2)).toCompletableFuture());
+        ReplicatedLogException rejection = failure(a.appendAsync("two", Duration.ofSeconds(2)));
         assertTrue(String.valueOf(rejection.getMessage()).contains("timeout"), rejection.toString());
-        ReplicatedLogException readFailure =
-                failure(a.log().barrier(Duration.ofSeconds(1)).toCompletableFuture());
+        ReplicatedLogException readFailure = failure(a.log().barrier(Duration.ofSeconds(1)));
         assertSame(ReplicatedLogException.Outcome.NOT_APPLIED, readFailure.outcome());
         assertEquals(1, a.replica().size());
     }
 
     @Test
     void replicaExceptionHaltsMember() throws Exception {
-        RaftTestCluster.TestMember a = cluster.bootstrap("a");
+        TestMember a = cluster.bootstrap("a");
         a.append("one");
         a.replica().failWith(new IllegalStateException("no such command"));
-        ReplicatedLogException applyFailure = failure(
-                a.log().append("two".getBytes(UTF_8), RaftTestCluster.TIMEOUT).toCompletableFuture());
+        ReplicatedLogException applyFailure = failure(a.appendAsync("two", TIMEOUT));
         assertSame(ReplicatedLogException.Outcome.UNKNOWN, applyFailure.outcome());
-        await().atMost(RaftTestCluster.TIMEOUT).until(() -> a.replica().haltCause() != null);
+        awaitUntil(() -> a.replica().haltCause() != null);
         assertSame(RaftMemberStatus.Role.HALTED, a.log().status().role());
-        ReplicatedLogException laterFailure = failure(
-                a.log().append("three".getBytes(UTF_8), RaftTestCluster.TIMEOUT).toCompletableFuture());
+        ReplicatedLogException laterFailure = failure(a.appendAsync("three", TIMEOUT));
         assertSame(ReplicatedLogException.Outcome.NOT_APPLIED, laterFailure.outcome());
     }
 
     @Test
     void rejectsAppendsBeyondLimits() throws Exception {
-        RaftTestCluster.TestMember a =
-                cluster.start("a", builder -> builder.maxPending(5)); // not bootstrapped, so there is no leader
+        TestMember a = cluster.start("a", builder -> builder.maxPending(5)); // not bootstrapped, so no leader
         AtomicInteger rejected = new AtomicInteger();
         for (int i = 0; i < 8; i++) {
             a.log().append(new byte[] {1}, Duration.ofSeconds(1)).whenComplete((result, error) -> {
@@ -295,41 +273,33 @@ class JGroupsLogTest {
             });
         }
         assertEquals(3, rejected.get());
-        await().atMost(RaftTestCluster.TIMEOUT).until(() -> rejected.get() == 8);
-        assertTrue(failure(a.log()
-                        .append(new byte[(1 << 20) + 1], RaftTestCluster.TIMEOUT)
-                        .toCompletableFuture())
-                .toString()
-                .contains("at most"));
+        awaitUntil(() -> rejected.get() == 8);
+        ReplicatedLogException tooLarge = failure(a.log().append(new byte[(1 << 20) + 1], TIMEOUT));
+        assertTrue(tooLarge.toString().contains("at most"));
     }
 
     @Test
     void broadcastReachesAllMembersExceptSender() throws Exception {
-        RaftTestCluster.TestMember a = cluster.startVoters("a", "b", "c");
+        TestMember a = cluster.startVoters("a", "b", "c");
         List<String> events = new CopyOnWriteArrayList<>();
         for (String id : List.of("a", "b", "c")) {
             cluster.node(id).log().onBroadcast((from, bytes) -> events.add(from + ">" + id + ":" + bytes.length));
         }
         a.log().broadcast(new byte[200_000]);
-        await().atMost(RaftTestCluster.TIMEOUT).until(() -> events.size() == 2);
+        awaitUntil(() -> events.size() == 2);
         assertEquals(Set.of("a>b:200000", "a>c:200000"), Set.copyOf(events));
     }
 
     @Test
     void notifiesStatusListenersAndLocksDataDirectory() throws Exception {
-        RaftTestCluster.TestMember a = cluster.bootstrap("a");
+        TestMember a = cluster.bootstrap("a");
         AtomicInteger changes = new AtomicInteger();
         a.log().onStatusChange(changes::incrementAndGet);
         cluster.start("b");
-        await().atMost(RaftTestCluster.TIMEOUT)
-                .until(() -> changes.get() > 0 && a.log().status().connected().equals(Set.of("a", "b")));
-        JGroupsLog second = JGroupsLog.builder()
-                .cluster(cluster.name())
-                .self("a")
-                .bind(TestPorts.allocate())
-                .directory(directory.resolve("a"))
-                .members(List::of)
-                .plaintext()
+        awaitUntil(() -> changes.get() > 0 && a.connected().equals(Set.of("a", "b")));
+
+        Path inUse = directory.resolve("a");
+        JGroupsLog second = LoopbackMembers.builder(cluster.name(), "a", TestPorts.allocate(), inUse, List.of())
                 .build();
         ReplicatedLogException rejection =
                 assertThrows(ReplicatedLogException.class, () -> second.start(new RecordingReplica()));

@@ -1,5 +1,6 @@
 package io.wgfabric.jgroups;
 
+import static io.wgfabric.jgroups.RaftTestCluster.awaitUntil;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -8,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.log.RaftMemberStatus;
+import io.wgfabric.jgroups.RaftTestCluster.TestMember;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,8 +23,8 @@ class JGroupsRaftApiTest {
     @Test
     void raftProtocolMethodsWorkOnFollower(@TempDir Path directory) throws Exception {
         try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
-            RaftTestCluster.TestMember a = cluster.bootstrap("a");
-            RaftTestCluster.TestMember b = cluster.start("b");
+            TestMember a = cluster.bootstrap("a");
+            TestMember b = cluster.start("b");
             RAFT raft = b.log().raft();
             raft.addServer("b").get(10, TimeUnit.SECONDS);
             assertEquals(List.of("a", "b"), raft.members());
@@ -36,8 +38,7 @@ class JGroupsRaftApiTest {
             assertTrue(a.log().raft().isLeader());
             assertEquals(a.log().status().term(), raft.currentTerm());
             raft.removeServer("b").get(10, TimeUnit.SECONDS);
-            await().atMost(RaftTestCluster.TIMEOUT)
-                    .until(() -> RaftTestCluster.hasRole(b, RaftMemberStatus.Role.LEARNER));
+            awaitUntil(() -> b.hasRole(RaftMemberStatus.Role.LEARNER));
             a.log().raft().snapshot();
         }
     }
@@ -46,11 +47,11 @@ class JGroupsRaftApiTest {
     void memberHaltsWhenVoteCannotBePersisted(@TempDir Path directory) throws Exception {
         try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
             cluster.startVoters("a", "b").append("one");
-            RaftTestCluster.TestMember b = cluster.node("b");
+            TestMember b = cluster.node("b");
             // Make the next vote write fail by putting a directory at the path of the temporary file.
             Files.createDirectories(directory.resolve("b").resolve("vote.tmp").resolve("in-the-way"));
             cluster.stop("a");
-            await().atMost(RaftTestCluster.TIMEOUT).until(() -> b.replica().haltCause() != null);
+            awaitUntil(() -> b.replica().haltCause() != null);
             assertSame(RaftMemberStatus.Role.HALTED, b.log().status().role());
         }
     }

@@ -1,12 +1,14 @@
 package io.wgfabric.jgroups;
 
+import static io.wgfabric.jgroups.RaftTestCluster.TIMEOUT;
+import static io.wgfabric.jgroups.RaftTestCluster.failure;
+import static io.wgfabric.jgroups.RaftTestCluster.get;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.log.ReplicatedLogException;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,56 +26,48 @@ class LeaderFailoverTest {
 
     @Test
     void leaderCrashLosesNoAcknowledgedWrites(@TempDir Path directory) throws Exception {
-        List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
-        String cluster = "killed-" + Long.toHexString(System.nanoTime());
-        try (RaftMemberProcess a = RaftMemberProcess.start(
-                        cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
-                RaftMemberProcess b = RaftMemberProcess.start(
-                        cluster, "b", addresses.get(1), directory.resolve("b"), false, addresses);
-                JGroupsLog log = member(cluster, "c", addresses, 2, directory)) {
+        LoopbackMembers members = LoopbackMembers.allocate("killed");
+        try (RaftMemberProcess a = members.startProcess("a", directory);
+                RaftMemberProcess b = members.startProcess("b", directory);
+                JGroupsLog log = members.newLog("c", directory)) {
             RecordingReplica replica = new RecordingReplica();
             log.start(replica);
             List<String> acknowledged = new ArrayList<>();
             await().atMost(Duration.ofSeconds(20))
                     .until(() -> "a".equals(log.status().leader()));
-            log.addVoter("b", RaftTestCluster.TIMEOUT.multipliedBy(2))
-                    .toCompletableFuture()
-                    .get(25, TimeUnit.SECONDS);
-            log.addVoter("c", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            log.addVoter("b", Duration.ofSeconds(20)).toCompletableFuture().get(25, TimeUnit.SECONDS);
+            get(log.addVoter("c", TIMEOUT));
             for (int i = 0; i < 50; i++) {
                 append(log, "before " + i, acknowledged);
             }
             a.kill();
             long killedAt = System.nanoTime();
             while (!append(log, "after", acknowledged)) {
-                assertTrue(
-                        System.nanoTime() - killedAt < FAILOVER_TIMEOUT.toNanos(),
-                        "no new leader was elected after the leader was killed");
+                long elapsedNanos = System.nanoTime() - killedAt;
+                assertTrue(elapsedNanos < FAILOVER_TIMEOUT.toNanos(), "no new leader was elected");
             }
-            log.barrier(RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            get(log.barrier(TIMEOUT));
             assertEquals(acknowledged, replica.commands());
             b.kill();
             // One member out of three is not a quorum and must not acknowledge writes.
-            ReplicatedLogException failure = appendExpectingFailure(log);
+            ReplicatedLogException failure = failure(log.append("lost".getBytes(UTF_8), Duration.ofSeconds(2)), 10);
             assertTrue(String.valueOf(failure.getMessage()).contains("within the timeout"), failure.toString());
         }
     }
 
     @Test
     void pausedLeaderIsReplacedAndRejoinsWithoutDisruption(@TempDir Path directory) throws Exception {
-        List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
-        String cluster = "paused-" + Long.toHexString(System.nanoTime());
-        try (RaftMemberProcess a = RaftMemberProcess.start(
-                        cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
-                JGroupsLog b = member(cluster, "b", addresses, 1, directory);
-                JGroupsLog c = member(cluster, "c", addresses, 2, directory)) {
+        LoopbackMembers members = LoopbackMembers.allocate("paused");
+        try (RaftMemberProcess a = members.startProcess("a", directory);
+                JGroupsLog b = members.newLog("b", directory);
+                JGroupsLog c = members.newLog("c", directory)) {
             RecordingReplica replica = new RecordingReplica();
             b.start(replica);
             c.start(new RecordingReplica());
             await().atMost(Duration.ofSeconds(20))
                     .until(() -> "a".equals(b.status().leader()));
-            b.addVoter("b", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
-            b.addVoter("c", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            get(b.addVoter("b", TIMEOUT));
+            get(b.addVoter("c", TIMEOUT));
             List<String> acknowledged = new ArrayList<>();
             append(b, "before", acknowledged);
             a.pause();
@@ -84,23 +78,11 @@ class LeaderFailoverTest {
             a.resume();
             long term = b.status().term();
             append(c, "after", acknowledged);
-            b.removeVoter("c", RaftTestCluster.TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            get(b.removeVoter("c", TIMEOUT));
             append(b, "after a rejoined", acknowledged);
             assertEquals(acknowledged, replica.commands());
             assertTrue(b.status().term() <= term + 2, "the resumed member must not trigger repeated elections");
         }
-    }
-
-    private static JGroupsLog member(
-            String cluster, String id, List<InetSocketAddress> addresses, int index, Path directory) {
-        return JGroupsLog.builder()
-                .cluster(cluster)
-                .self(id)
-                .bind(addresses.get(index))
-                .directory(directory.resolve(id))
-                .members(() -> addresses)
-                .plaintext()
-                .build();
     }
 
     private static boolean append(JGroupsLog log, String command, List<String> acknowledged) throws Exception {
@@ -113,18 +95,5 @@ class LeaderFailoverTest {
         } catch (ExecutionException e) {
             return false;
         }
-    }
-
-    private static ReplicatedLogException appendExpectingFailure(JGroupsLog log) throws Exception {
-        try {
-            log.append("lost".getBytes(UTF_8), Duration.ofSeconds(2))
-                    .toCompletableFuture()
-                    .get(10, TimeUnit.SECONDS);
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof ReplicatedLogException failure) {
-                return failure;
-            }
-        }
-        throw new AssertionError("write was acknowledged without a quorum");
     }
 }

@@ -1,13 +1,15 @@
 package io.wgfabric.jgroups;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.wgfabric.jgroups.RaftTestCluster.awaitStable;
+import static io.wgfabric.jgroups.RaftTestCluster.awaitUntil;
+import static io.wgfabric.jgroups.RaftTestCluster.failure;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.jgroups.RaftTestCluster.TestMember;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.file.Path;
@@ -15,7 +17,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Tag;
@@ -33,13 +34,9 @@ class MemberAuthorizationTest {
         SSLContext contextB = ca.contextFor("b");
         SSLContext contextC = ca.contextFor("c");
         try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
-            RaftTestCluster.TestMember a =
-                    cluster.start("a", builder -> builder.bootstrap().tls(contextA));
-            await().atMost(RaftTestCluster.TIMEOUT).until(a::isLeader);
-            RaftTestCluster.TestMember impostor = cluster.start("b", builder -> builder.tls(contextC));
-            await().during(Duration.ofSeconds(2))
-                    .atMost(RaftTestCluster.TIMEOUT)
-                    .until(() -> a.log().status().connected().equals(Set.of("a")));
+            TestMember a = cluster.bootstrap("a", builder -> builder.tls(contextA));
+            TestMember impostor = cluster.start("b", builder -> builder.tls(contextC));
+            awaitStable(() -> a.connected().equals(Set.of("a")));
             assertEquals(0, impostor.log().status().term(), "the impostor must not receive any Raft messages");
             cluster.stop("b");
             cluster.start("b", builder -> builder.tls(contextB));
@@ -48,16 +45,11 @@ class MemberAuthorizationTest {
         }
     }
 
-    /**
-     * Verifies that a connection from a disallowed IP address is closed before the TLS handshake. It does not count
-     * toward the limit on pending connections.
-     */
+    /** The connection is closed before the TLS handshake, so it does not count toward the pending limit. */
     @Test
     void rejectsDisallowedSourceAddressImmediately(@TempDir Path directory) throws Exception {
         try (RaftTestCluster cluster = new RaftTestCluster(directory)) {
-            RaftTestCluster.TestMember a =
-                    cluster.start("a", builder -> builder.bootstrap().allowedSources(address -> false));
-            await().atMost(RaftTestCluster.TIMEOUT).until(a::isLeader);
+            TestMember a = cluster.bootstrap("a", builder -> builder.allowedSources(address -> false));
             try (Socket socket = new Socket()) {
                 socket.connect(cluster.addresses().get(0));
                 socket.setSoTimeout(2_500); // below the 3 s handshake timeout
@@ -82,37 +74,25 @@ class MemberAuthorizationTest {
                     builder.tls(context).allowedMembers(member -> !removed.contains(member));
                     return id.equals("a") ? builder.bootstrap() : builder;
                 });
-                RaftTestCluster.TestMember first = cluster.node("a");
-                await().atMost(RaftTestCluster.TIMEOUT).until(first::isLeader);
+                TestMember first = cluster.node("a");
+                awaitUntil(first::isLeader);
                 first.addVoter(id);
             }
-            RaftTestCluster.TestMember a = cluster.node("a");
-            RaftTestCluster.TestMember c = cluster.node("c");
+            TestMember a = cluster.node("a");
+            TestMember c = cluster.node("c");
             assertEquals("1", c.append("while allowed"));
             removed.add("c");
-            ExecutionException thrown = assertThrows(
-                    ExecutionException.class,
-                    () -> c.log()
-                            .append("after denial".getBytes(UTF_8), Duration.ofSeconds(1))
-                            .toCompletableFuture()
-                            .get(10, TimeUnit.SECONDS));
-            ReplicatedLogException failure = assertInstanceOf(ReplicatedLogException.class, thrown.getCause());
+            ReplicatedLogException failure = failure(c.appendAsync("after denial", Duration.ofSeconds(1)), 10);
             assertSame(ReplicatedLogException.Outcome.UNKNOWN, failure.outcome());
             assertEquals("2", a.append("while still a voter"));
-            a.log()
-                    .removeVoter("c", RaftTestCluster.TIMEOUT)
-                    .toCompletableFuture()
-                    .get(15, TimeUnit.SECONDS);
+            a.removeVoter("c");
             long startNanos = System.nanoTime();
-            await().atMost(Duration.ofSeconds(5))
-                    .until(() -> !a.log().status().connected().contains("c"));
+            await().atMost(Duration.ofSeconds(5)).until(() -> !a.connected().contains("c"));
             System.out.println("figure: time from voter removal to disconnection: "
                     + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) + " ms");
             assertEquals("3", a.append("after removal"));
-            await().during(Duration.ofSeconds(2))
-                    .atMost(RaftTestCluster.TIMEOUT)
-                    .until(() -> !a.log().status().connected().contains("c")
-                            && !cluster.node("b").log().status().connected().contains("c"));
+            awaitStable(() -> !a.connected().contains("c")
+                    && !cluster.node("b").connected().contains("c"));
             assertEquals(
                     List.of("while allowed", "while still a voter", "after removal"),
                     a.replica().commands());

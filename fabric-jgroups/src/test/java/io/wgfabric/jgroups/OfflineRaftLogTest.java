@@ -1,13 +1,15 @@
 package io.wgfabric.jgroups;
 
+import static io.wgfabric.jgroups.RaftTestCluster.awaitUntil;
+import static io.wgfabric.jgroups.RaftTestCluster.failure;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.log.ReplicatedLogException;
+import io.wgfabric.jgroups.RaftTestCluster.TestMember;
 import io.wgfabric.jgroups.raft.PersistentRaftState;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
@@ -16,8 +18,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -54,9 +54,9 @@ class OfflineRaftLogTest {
         return recorder;
     }
 
-    private RaftTestCluster.TestMember startAlone(String id, long epoch) {
-        RaftTestCluster.TestMember node = cluster.start(id, builder -> builder.epoch(epoch));
-        await().atMost(RaftTestCluster.TIMEOUT).until(node::isLeader);
+    private TestMember startAlone(String id, long epoch) {
+        TestMember node = cluster.start(id, builder -> builder.epoch(epoch));
+        awaitUntil(node::isLeader);
         return node;
     }
 
@@ -84,7 +84,7 @@ class OfflineRaftLogTest {
             log.forceSingleVoter();
             assertEquals(Set.of("a"), log.voters());
         }
-        RaftTestCluster.TestMember restarted = startAlone("a", 2);
+        TestMember restarted = startAlone("a", 2);
 
         assertEquals("3", restarted.append("three"));
         assertEquals(List.of("one", "two", "three"), restarted.replica().commands());
@@ -98,26 +98,17 @@ class OfflineRaftLogTest {
         try (OfflineRaftLog log = openOffline("a")) {
             log.forceSingleVoter();
         }
-        RaftTestCluster.TestMember a = startAlone("a", 2);
-        RaftTestCluster.TestMember b = cluster.start("b");
+        TestMember a = startAlone("a", 2);
+        TestMember b = cluster.start("b");
         a.append("two");
-        RaftTestCluster.TestMember d = cluster.start("d", builder -> builder.epoch(2));
+        TestMember d = cluster.start("d", builder -> builder.epoch(2));
         a.addVoter("d");
-        ReplicatedLogException failure = assertThrows(ReplicatedLogException.class, () -> {
-            try {
-                b.log()
-                        .append("lost".getBytes(UTF_8), Duration.ofSeconds(2))
-                        .toCompletableFuture()
-                        .get(10, TimeUnit.SECONDS);
-            } catch (ExecutionException e) {
-                throw e.getCause();
-            }
-        });
+        ReplicatedLogException failure = failure(b.appendAsync("lost", Duration.ofSeconds(2)), 10);
 
         assertEquals(ReplicatedLogException.Outcome.NOT_APPLIED, failure.outcome());
-        assertFalse(b.log().status().connected().contains("a"));
-        assertFalse(a.log().status().connected().contains("b"));
-        assertTrue(d.log().status().connected().contains("a"));
+        assertFalse(b.connected().contains("a"));
+        assertFalse(a.connected().contains("b"));
+        assertTrue(d.connected().contains("a"));
         assertFalse(b.replica().commands().contains("two"));
         d.barrier();
         assertEquals(List.of("one", "two"), d.replica().commands());
@@ -127,12 +118,12 @@ class OfflineRaftLogTest {
     void logCreatedFromSnapshotReplicatesToNewMember() throws Exception {
         RecordingReplica source = new RecordingReplica();
         source.apply(1, "old".getBytes(UTF_8));
-        OfflineRaftLog.create(
-                tempDir.resolve("a"), cluster.name(), "a", source.snapshot().get());
+        byte[] state = source.snapshot().get();
+        OfflineRaftLog.create(tempDir.resolve("a"), cluster.name(), "a", state);
 
-        RaftTestCluster.TestMember a = startAlone("a", 2);
+        TestMember a = startAlone("a", 2);
         a.append("new");
-        RaftTestCluster.TestMember b = cluster.start("b", builder -> builder.epoch(2));
+        TestMember b = cluster.start("b", builder -> builder.epoch(2));
         a.addVoter("b");
         b.barrier();
 
@@ -140,11 +131,7 @@ class OfflineRaftLogTest {
         cluster.stop("b");
         assertThrows(
                 IllegalStateException.class,
-                () -> OfflineRaftLog.create(
-                        tempDir.resolve("b"),
-                        cluster.name(),
-                        "b",
-                        source.snapshot().get()));
+                () -> OfflineRaftLog.create(tempDir.resolve("b"), cluster.name(), "b", state));
     }
 
     @Test

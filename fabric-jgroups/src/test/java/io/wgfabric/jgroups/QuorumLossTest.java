@@ -1,22 +1,20 @@
 package io.wgfabric.jgroups;
 
+import static io.wgfabric.jgroups.RaftTestCluster.failure;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,29 +27,15 @@ class QuorumLossTest {
 
     @Test
     void isolatedLeaderFailsRequestsPromptlyAndRecovers(@TempDir Path directory) throws Exception {
-        List<InetSocketAddress> addresses = List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
-        String name = "majority-" + Long.toHexString(System.nanoTime());
-        try (RaftMemberProcess b =
-                        RaftMemberProcess.start(name, "b", addresses.get(1), directory.resolve("b"), false, addresses);
-                RaftMemberProcess c =
-                        RaftMemberProcess.start(name, "c", addresses.get(2), directory.resolve("c"), false, addresses);
-                JGroupsLog a = JGroupsLog.builder()
-                        .cluster(name)
-                        .self("a")
-                        .bind(addresses.get(0))
-                        .directory(directory.resolve("a"))
-                        .members(() -> addresses)
-                        .plaintext()
-                        .bootstrap()
-                        .build()) {
+        LoopbackMembers members = LoopbackMembers.allocate("majority");
+        try (RaftMemberProcess b = members.startProcess("b", directory);
+                RaftMemberProcess c = members.startProcess("c", directory);
+                JGroupsLog a = members.newLog("a", directory)) {
             RecordingReplica replica = new RecordingReplica();
             a.start(replica);
-            a.addVoter("b", RaftTestCluster.TIMEOUT.multipliedBy(2))
-                    .toCompletableFuture()
-                    .get(25, TimeUnit.SECONDS);
-            a.addVoter("c", RaftTestCluster.TIMEOUT.multipliedBy(2))
-                    .toCompletableFuture()
-                    .get(25, TimeUnit.SECONDS);
+            for (String voter : List.of("b", "c")) {
+                a.addVoter(voter, Duration.ofSeconds(20)).toCompletableFuture().get(25, TimeUnit.SECONDS);
+            }
             append(a, "before").get(10, TimeUnit.SECONDS);
             b.pause();
             c.pause();
@@ -74,15 +58,10 @@ class QuorumLossTest {
                 assertSame(Outcome.UNKNOWN, failure(future).outcome());
             }
             long completedMillis = millisSince(isolatedAt);
-            assertTrue(
-                    rejectedMillis < TIMEOUT.toMillis(),
-                    "pending requests were not rejected before their timeout: " + rejectedMillis + " ms");
-            assertTrue(
-                    responseMillis < TIMEOUT.toMillis() / 2,
-                    "a new request was not rejected immediately: " + responseMillis + " ms");
-            assertTrue(
-                    completedMillis < 2 * TIMEOUT.toMillis(),
-                    "requests completed long after their timeout: " + completedMillis + " ms");
+            long timeoutMillis = TIMEOUT.toMillis();
+            assertTrue(rejectedMillis < timeoutMillis, "pending requests failed only after " + rejectedMillis + " ms");
+            assertTrue(responseMillis < timeoutMillis / 2, "a new request failed only after " + responseMillis + " ms");
+            assertTrue(completedMillis < 2 * timeoutMillis, "requests completed only after " + completedMillis + " ms");
             b.resume();
             c.resume();
             await().atMost(Duration.ofSeconds(20)).until(() -> a.status().leader() != null);
@@ -90,15 +69,11 @@ class QuorumLossTest {
             List<String> commands = replica.commands();
             assertEquals("before", commands.get(0));
             assertEquals("after", commands.get(commands.size() - 1));
-            assertEquals(
-                    commands.size(),
-                    commands.stream().distinct().count(),
-                    "commands with an unknown outcome must be applied at most once");
+            assertEquals(commands.size(), Set.copyOf(commands).size(), "commands must be applied at most once");
             assertTrue(commands.stream().noneMatch(command -> command.equals("now") || command.equals("waiting")));
         }
     }
 
-    /** Waits until there is no leader, then appends a command. */
     private static CompletableFuture<byte[]> appendOnceLeaderless(JGroupsLog log) {
         await().atMost(RaftTestCluster.TIMEOUT)
                 .pollInterval(Duration.ofMillis(5))
@@ -112,10 +87,5 @@ class QuorumLossTest {
 
     private static CompletableFuture<byte[]> append(JGroupsLog log, String command) {
         return log.append(command.getBytes(UTF_8), TIMEOUT).toCompletableFuture();
-    }
-
-    private static ReplicatedLogException failure(CompletableFuture<?> future) {
-        ExecutionException thrown = assertThrows(ExecutionException.class, () -> future.get(20, TimeUnit.SECONDS));
-        return assertInstanceOf(ReplicatedLogException.class, thrown.getCause());
     }
 }

@@ -1,5 +1,6 @@
 package io.wgfabric.jgroups;
 
+import static io.wgfabric.jgroups.RaftTestCluster.awaitUntil;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -14,7 +15,6 @@ import io.wgfabric.core.log.RaftMemberStatus;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,10 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the jgroups-raft {@code RaftHandle} API on our protocol, using a typical counter state machine. */
 class RaftHandleTest {
 
-    /**
-     * A state machine of named counters. A name increments that counter and returns its value, {@code !} throws, and
-     * {@code ?} returns null.
-     */
+    /** Named counters. A name increments and returns that counter, {@code !} throws, and {@code ?} returns null. */
     private static final class CounterStateMachine implements StateMachine {
         private final TreeMap<String, Integer> values = new TreeMap<>();
         private int restoreCount;
@@ -90,20 +87,11 @@ class RaftHandleTest {
         }
     }
 
-    private final List<InetSocketAddress> ports =
-            List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
+    private final LoopbackMembers members = LoopbackMembers.allocate("handle");
     private final List<JGroupsLog> openLogs = new ArrayList<>();
-    private final String name = "handle-" + Long.toHexString(System.nanoTime());
 
     private TestMember prepare(Path directory, String id) {
-        JGroupsLog.Builder builder = JGroupsLog.builder()
-                .cluster(name)
-                .self(id)
-                .bind(ports.get(id.charAt(0) - 'a'))
-                .directory(directory.resolve(id))
-                .members(() -> ports)
-                .plaintext();
-        JGroupsLog log = (id.equals("a") ? builder.bootstrap() : builder).build();
+        JGroupsLog log = members.newLog(id, directory);
         openLogs.add(log);
         CounterStateMachine counters = new CounterStateMachine();
         return new TestMember(log, counters, new RaftHandle(log.channel(), counters));
@@ -126,8 +114,8 @@ class RaftHandleTest {
         List<Role> roles = new CopyOnWriteArrayList<>();
         a.handle().addRoleListener(roles::add);
         a.log().start();
-        await().atMost(RaftTestCluster.TIMEOUT).until(a.handle()::isLeader);
-        await().atMost(RaftTestCluster.TIMEOUT).until(() -> roles.contains(Role.Leader));
+        awaitUntil(a.handle()::isLeader);
+        awaitUntil(() -> roles.contains(Role.Leader));
         assertEquals("a", a.handle().raftId());
         for (int i = 1; i <= 20; i++) {
             assertEquals(i, a.increment("hits"));
@@ -155,7 +143,7 @@ class RaftHandleTest {
         assertEquals(3023, a.increment("hits"));
         a.handle().snapshot();
         TestMember restarted = start(directory, "c");
-        await().atMost(RaftTestCluster.TIMEOUT).until(() -> restarted.counters().value("hits") == 3023);
+        awaitUntil(() -> restarted.counters().value("hits") == 3023);
         assertEquals(3024, restarted.increment("hits"));
         assertEquals(1, restarted.counters().restoreCount(), "the restarted member must restore exactly one snapshot");
         assertEquals(3024, restarted.counters().value("hits"));
@@ -164,9 +152,9 @@ class RaftHandleTest {
     @Test
     void stateMachineExceptionHaltsMember(@TempDir Path directory) {
         TestMember a = start(directory, "a");
-        await().atMost(RaftTestCluster.TIMEOUT).until(a.handle()::isLeader);
+        awaitUntil(a.handle()::isLeader);
         assertThrows(ExecutionException.class, () -> a.increment("!"));
-        await().atMost(RaftTestCluster.TIMEOUT).until(() -> a.log().status().role() == RaftMemberStatus.Role.HALTED);
+        awaitUntil(() -> a.log().status().role() == RaftMemberStatus.Role.HALTED);
         assertThrows(ExecutionException.class, () -> a.increment("hits"));
         assertEquals(0, a.counters().value("hits"));
     }
@@ -176,14 +164,7 @@ class RaftHandleTest {
         TestMember a = start(directory, "a");
         assertThrows(IllegalStateException.class, () -> new RaftHandle(a.log().channel(), new CounterStateMachine()));
         assertSame(a.counters(), a.handle().stateMachine());
-        JGroupsLog withoutStateMachine = JGroupsLog.builder()
-                .cluster(name)
-                .self("b")
-                .bind(ports.get(1))
-                .directory(directory.resolve("b"))
-                .members(() -> ports)
-                .plaintext()
-                .build();
+        JGroupsLog withoutStateMachine = members.newLog("b", directory);
         openLogs.add(withoutStateMachine);
         assertThrows(NullPointerException.class, () -> withoutStateMachine.start());
     }

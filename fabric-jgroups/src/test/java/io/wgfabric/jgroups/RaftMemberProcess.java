@@ -8,10 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Runs a Raft member in a child process that can be killed to simulate a machine failure. The process exits when its
- * standard input is closed.
- */
+/** Runs a Raft member in a child process that can be killed or paused. It exits when its input is closed. */
 public final class RaftMemberProcess implements AutoCloseable {
     private final Process process;
 
@@ -27,20 +24,9 @@ public final class RaftMemberProcess implements AutoCloseable {
             boolean bootstrap,
             List<InetSocketAddress> addresses)
             throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx256m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-Djava.net.preferIPv4Stack=true",
-                "-cp",
-                System.getProperty("java.class.path"),
-                RaftMemberProcess.class.getName(),
-                cluster,
-                id,
-                Integer.toString(bind.getPort()),
-                directory.toString(),
-                Boolean.toString(bootstrap)));
+        List<String> command = javaCommand(RaftMemberProcess.class);
+        command.addAll(List.of(
+                cluster, id, Integer.toString(bind.getPort()), directory.toString(), Boolean.toString(bootstrap)));
         addresses.forEach(address -> command.add(Integer.toString(address.getPort())));
         File log = directory.resolveSibling(id + ".log").toFile();
         return new RaftMemberProcess(new ProcessBuilder(command)
@@ -49,12 +35,20 @@ public final class RaftMemberProcess implements AutoCloseable {
                 .start());
     }
 
-    /** Kills the process, like {@code kill -9}. */
+    /** Returns a modifiable command line that runs a class in a small JVM. */
+    public static List<String> javaCommand(Class<?> mainClass) {
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(
+                List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.net.preferIPv4Stack=true"));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass.getName()));
+        return command;
+    }
+
     public void kill() {
         process.destroyForcibly();
     }
 
-    /** Suspends the process to simulate a stalled machine. */
     void pause() throws IOException, InterruptedException {
         signal("-STOP");
     }
@@ -78,13 +72,8 @@ public final class RaftMemberProcess implements AutoCloseable {
         for (int i = 5; i < args.length; i++) {
             addresses.add(new InetSocketAddress(loopback, Integer.parseInt(args[i])));
         }
-        JGroupsLog.Builder builder = JGroupsLog.builder()
-                .cluster(args[0])
-                .self(args[1])
-                .bind(new InetSocketAddress(loopback, Integer.parseInt(args[2])))
-                .directory(Path.of(args[3]))
-                .members(() -> addresses)
-                .plaintext();
+        InetSocketAddress bind = new InetSocketAddress(loopback, Integer.parseInt(args[2]));
+        JGroupsLog.Builder builder = LoopbackMembers.builder(args[0], args[1], bind, Path.of(args[3]), addresses);
         if (Boolean.parseBoolean(args[4])) {
             builder.bootstrap();
         }

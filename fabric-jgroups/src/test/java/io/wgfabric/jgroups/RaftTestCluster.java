@@ -1,16 +1,25 @@
 package io.wgfabric.jgroups;
 
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.core.log.RaftMemberStatus;
+import io.wgfabric.core.log.ReplicatedLogException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
@@ -18,43 +27,49 @@ import java.util.function.UnaryOperator;
 final class RaftTestCluster implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /**
-     * The maximum wait for a JGroups membership view. JGroups learns addresses from its views, which can arrive long
-     * after the Raft log on a busy machine.
-     */
+    /** The maximum wait for a JGroups membership view, which can lag far behind the Raft log on a busy machine. */
     static final Duration VIEW_TIMEOUT = Duration.ofMinutes(1);
 
-    /** A running member of the test cluster. */
     record TestMember(String id, JGroupsLog log, RecordingReplica replica) {
-        /**
-         * Waits until a newly started member knows a leader. If its join request timed out, as on a busy machine, it
-         * joins through a merge, and correctly reports no quorum until then.
-         */
+        /** Waits until this member knows a leader, which can take a while after it starts on a busy machine. */
         private void awaitLeader() {
             if (log.status().leader() == null) {
-                await().atMost(TIMEOUT).until(() -> log.status().leader() != null);
+                awaitUntil(() -> log.status().leader() != null);
             }
         }
 
         String append(String command) throws Exception {
             awaitLeader();
-            byte[] result = log.append(command.getBytes(StandardCharsets.UTF_8), TIMEOUT)
-                    .toCompletableFuture()
-                    .get(15, TimeUnit.SECONDS);
-            return new String(result, StandardCharsets.UTF_8);
+            return new String(get(appendAsync(command, TIMEOUT)), StandardCharsets.UTF_8);
+        }
+
+        CompletableFuture<byte[]> appendAsync(String command, Duration timeout) {
+            return log.append(command.getBytes(StandardCharsets.UTF_8), timeout).toCompletableFuture();
         }
 
         void addVoter(String member) throws Exception {
-            log.addVoter(member, TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            get(log.addVoter(member, TIMEOUT));
+        }
+
+        void removeVoter(String member) throws Exception {
+            get(log.removeVoter(member, TIMEOUT));
         }
 
         void barrier() throws Exception {
             awaitLeader();
-            log.barrier(TIMEOUT).toCompletableFuture().get(15, TimeUnit.SECONDS);
+            get(log.barrier(TIMEOUT));
         }
 
         boolean isLeader() {
             return log.status().isLeader();
+        }
+
+        boolean hasRole(RaftMemberStatus.Role role) {
+            return log.status().role() == role;
+        }
+
+        Set<String> connected() {
+            return log.status().connected();
         }
     }
 
@@ -90,13 +105,7 @@ final class RaftTestCluster implements AutoCloseable {
         if (!addresses.contains(address)) {
             addresses.add(address);
         }
-        JGroupsLog.Builder builder = JGroupsLog.builder()
-                .cluster(name)
-                .self(id)
-                .bind(address)
-                .directory(directory.resolve(id))
-                .members(() -> addresses)
-                .plaintext();
+        JGroupsLog.Builder builder = LoopbackMembers.builder(name, id, address, directory.resolve(id), addresses);
         JGroupsLog log = customizer.apply(builder).build();
         RecordingReplica replica = new RecordingReplica();
         log.start(replica);
@@ -105,10 +114,14 @@ final class RaftTestCluster implements AutoCloseable {
         return node;
     }
 
-    /** Bootstraps the first member and waits until it is the leader. */
     TestMember bootstrap(String id) {
-        TestMember node = start(id, JGroupsLog.Builder::bootstrap);
-        await().atMost(TIMEOUT).until(node::isLeader);
+        return bootstrap(id, builder -> builder);
+    }
+
+    /** Starts the first member of a new cluster and waits until it is the leader. */
+    TestMember bootstrap(String id, UnaryOperator<JGroupsLog.Builder> customizer) {
+        TestMember node = start(id, builder -> customizer.apply(builder.bootstrap()));
+        awaitUntil(node::isLeader);
         return node;
     }
 
@@ -127,35 +140,46 @@ final class RaftTestCluster implements AutoCloseable {
     }
 
     TestMember leader() {
-        await().atMost(TIMEOUT).until(() -> nodes.values().stream().anyMatch(TestMember::isLeader));
+        awaitUntil(() -> nodes.values().stream().anyMatch(TestMember::isLeader));
         return nodes.values().stream()
                 .filter(TestMember::isLeader)
-                .max((a, b) ->
-                        Long.compare(a.log().status().term(), b.log().status().term()))
+                .max(Comparator.comparingLong(node -> node.log().status().term()))
                 .orElseThrow();
     }
 
     void stop(String id) {
-        TestMember node = remove(id);
-        node.log().close();
-    }
-
-    TestMember remove(String id) {
-        return Objects.requireNonNull(nodes.remove(id));
+        Objects.requireNonNull(nodes.remove(id)).log().close();
     }
 
     /** Waits until all replicas have applied the same commands. */
     void awaitConvergence() {
-        await().atMost(TIMEOUT)
-                .until(() -> nodes.values().stream()
-                                .map(node -> node.replica().commands())
-                                .distinct()
-                                .count()
-                        == 1);
+        awaitUntil(() -> {
+            var histories = nodes.values().stream().map(node -> node.replica().commands());
+            return histories.distinct().count() == 1;
+        });
     }
 
-    static boolean hasRole(TestMember node, RaftMemberStatus.Role role) {
-        return node.log().status().role() == role;
+    static void awaitUntil(Callable<Boolean> condition) {
+        await().atMost(TIMEOUT).until(condition);
+    }
+
+    /** Waits until the condition has held for two seconds without interruption. */
+    static void awaitStable(Callable<Boolean> condition) {
+        await().during(Duration.ofSeconds(2)).atMost(TIMEOUT).until(condition);
+    }
+
+    static <T> T get(CompletionStage<T> request) throws Exception {
+        return request.toCompletableFuture().get(15, TimeUnit.SECONDS);
+    }
+
+    static ReplicatedLogException failure(CompletionStage<?> request) {
+        return failure(request, 20);
+    }
+
+    static ReplicatedLogException failure(CompletionStage<?> request, int timeoutSeconds) {
+        ExecutionException thrown = assertThrows(
+                ExecutionException.class, () -> request.toCompletableFuture().get(timeoutSeconds, TimeUnit.SECONDS));
+        return assertInstanceOf(ReplicatedLogException.class, thrown.getCause());
     }
 
     @Override

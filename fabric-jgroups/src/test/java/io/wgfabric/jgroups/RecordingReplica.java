@@ -18,7 +18,6 @@ public final class RecordingReplica implements Replica {
     private final List<String> commands = new ArrayList<>();
     private @Nullable Throwable haltCause;
     private int restoreCount;
-    private int count;
     private volatile @Nullable RuntimeException failure;
 
     @Override
@@ -28,7 +27,7 @@ public final class RecordingReplica implements Replica {
             throw exception;
         }
         commands.add(new String(command, StandardCharsets.UTF_8));
-        return Integer.toString(++count).getBytes(StandardCharsets.UTF_8);
+        return Integer.toString(commands.size()).getBytes(StandardCharsets.UTF_8);
     }
 
     @Override
@@ -52,8 +51,7 @@ public final class RecordingReplica implements Replica {
         restoreCount++;
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(snapshot));
         try {
-            count = in.readInt();
-            for (int i = 0; i < count; i++) {
+            for (int remaining = in.readInt(); remaining > 0; remaining--) {
                 commands.add(in.readUTF());
             }
         } catch (IOException e) {

@@ -62,10 +62,7 @@ public final class TestCertificateAuthority {
         return context(keyStoreFor(id));
     }
 
-    /**
-     * Writes a key store with a member's key, its certificate and the CA certificate, for {@link #context(Path)} in
-     * another process.
-     */
+    /** Writes a member's key and certificates to a key store, which {@link #context(Path)} reads. */
     public void write(String id, Path file) throws Exception {
         try (OutputStream out = Files.newOutputStream(file)) {
             keyStoreFor(id).store(out, PASSWORD);

@@ -11,10 +11,7 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /** Allocates listen ports for test members. */
 public final class TestPorts {
-    /**
-     * The number of parallel test JVMs among which the ports are divided. Each uses every eighth port, offset by its
-     * fork number.
-     */
+    /** The number of parallel test JVMs. Each uses every eighth port, offset by its fork number. */
     private static final int FORKS = 8;
 
     private static final int FORK = Integer.getInteger("fabric.test.fork", 0) % FORKS;

@@ -43,15 +43,8 @@ public final class TestPeer {
 
     /** Returns this peer's join request, for applications that deliver it over their own transport. */
     public JoinRequest request(String token) {
-        return new JoinRequest(
-                request,
-                token,
-                Role.PEER,
-                name,
-                keys,
-                new NodeEndpoints(List.of(), 51820, 51821),
-                null,
-                certificateRequest);
+        NodeEndpoints endpoints = new NodeEndpoints(List.of(), 51820, 51821);
+        return new JoinRequest(request, token, Role.PEER, name, keys, endpoints, null, certificateRequest);
     }
 
     /**

@@ -70,11 +70,8 @@ class EmbeddingApiTest {
     }
 
     private TokenIssuer.IssuedToken issueToken(String tenant) {
-        return await(fabric.tenant(tenant)
-                .issue(
-                        SHOP,
-                        newRequestId(),
-                        CreateTokenRequest.builder().unlimited().build()));
+        CreateTokenRequest request = CreateTokenRequest.builder().unlimited().build();
+        return await(fabric.tenant(tenant).issue(SHOP, newRequestId(), request));
     }
 
     private Outcome submit(Command command) {
@@ -123,29 +120,21 @@ class EmbeddingApiTest {
     @Test
     void concurrentlyCreatedTenantsEachGetOneRule() {
         IntStream.range(0, 40).parallel().forEach(number -> issueToken("t" + number % 20));
-        assertEquals(
-                20,
-                fabric.fabric()
-                        .view()
-                        .cluster()
-                        .flatMap(Cluster::accessPolicy)
-                        .orElseThrow()
-                        .rules()
-                        .size());
+        Cluster cluster = fabric.fabric().view().cluster().orElseThrow();
+        assertEquals(20, cluster.accessPolicy().orElseThrow().rules().size());
     }
 
     @Test
     void tenantTokenAdmitsOnlyItsOwnPeers() {
-        for (CreateTokenRequest.Builder builder : List.of(
-                CreateTokenRequest.builder().role(Role.MGMT),
-                CreateTokenRequest.builder().tags("tenant:globex"))) {
+        var manager = CreateTokenRequest.builder().role(Role.MGMT);
+        var foreign = CreateTokenRequest.builder().tags("tenant:globex");
+        for (CreateTokenRequest.Builder builder : List.of(manager, foreign)) {
             assertThrows(
                     IllegalArgumentException.class,
                     () -> fabric.tenant("acme").issue(SHOP, newRequestId(), builder.build()));
         }
-        assertThrows(
-                IllegalArgumentException.class,
-                () -> CreateTokenRequest.builder().uses(0));
+        CreateTokenRequest.Builder builder = CreateTokenRequest.builder();
+        assertThrows(IllegalArgumentException.class, () -> builder.uses(0));
     }
 
     @Test
@@ -204,16 +193,12 @@ class EmbeddingApiTest {
         assertTrue(fabric.rejections().pendingCount() > 0);
 
         Actor sameNameActor = Actor.application(nodeId.text());
+        Command remove = new Command.RemoveNode(nodeId, "no");
         assertThrows(
-                CompletionException.class,
-                () -> await(
-                        fabric.fabric().submit(sameNameActor, newRequestId(), new Command.RemoveNode(nodeId, "no"))));
+                CompletionException.class, () -> await(fabric.fabric().submit(sameNameActor, newRequestId(), remove)));
     }
 
-    /**
-     * Verifies that a join signs and verifies nothing on the caller's thread. Both operations read the clock, so the
-     * threads that read it are the ones doing the work.
-     */
+    /** Signing and verifying both read the clock, so the threads that read it are the ones doing the work. */
     @Test
     void joinDoesNoWorkOnCallerThread() {
         Set<Thread> workers = ConcurrentHashMap.newKeySet();
@@ -222,12 +207,9 @@ class EmbeddingApiTest {
             return clock.instant();
         };
         try (EmbeddedFabric other = EmbeddedFabric.inMemory(List.of(Prefix.parse("10.20.0.0/16")), recordingClock)) {
-            String token = await(other.tokens()
-                            .issue(
-                                    SHOP,
-                                    newRequestId(),
-                                    CreateTokenRequest.builder().build()))
-                    .text();
+            CreateTokenRequest request = CreateTokenRequest.builder().build();
+            String token =
+                    await(other.tokens().issue(SHOP, newRequestId(), request)).text();
             workers.clear();
             new TestPeer("box-1").join(other, token);
             assertFalse(workers.isEmpty() || workers.contains(Thread.currentThread()), workers::toString);

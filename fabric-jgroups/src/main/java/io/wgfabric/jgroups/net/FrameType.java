@@ -8,11 +8,8 @@ public enum FrameType {
     PONG(2),
     /** A keepalive probe that requests a reply. */
     PING(3),
-    /** The listen addresses of other members. */
     ADDRESSES(4),
-    /** A Raft log message. */
     RAFT(5),
-    /** A JGroups message. */
     JGROUPS(6);
 
     private final int code;
@@ -25,11 +22,6 @@ public enum FrameType {
         return code;
     }
 
-    /**
-     * Returns the frame type with this wire code.
-     *
-     * @throws IllegalArgumentException if the code is unknown
-     */
     static FrameType of(int code) {
         for (FrameType type : values()) {
             if (type.code == code) {

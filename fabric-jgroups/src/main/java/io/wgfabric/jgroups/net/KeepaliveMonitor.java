@@ -9,30 +9,20 @@ final class KeepaliveMonitor {
     /** The time without inbound data after which a ping is sent. */
     private static final long IDLE_MILLIS = 1000;
 
-    /**
-     * The divisor of the keepalive timeout that gives the delay before a pong is sent. Another frame usually goes out
-     * first and serves as the reply.
-     */
+    /** A pong is delayed by the timeout divided by this value, because another frame often serves as the reply. */
     private static final int PONG_DELAY_DIVISOR = 4;
 
-    /** The action that the connection should take after a keepalive check. */
     enum Action {
         NONE,
-        /** Send a pong, because received data has not been answered yet. */
         SEND_PONG,
-        /** Send a ping, because the connection has been idle. */
         SEND_PING,
-        /** Close the connection, because the peer did not reply within the timeout. */
         CLOSE
     }
 
     private long lastReadAt;
     /** The time since which a reply has been outstanding, or -1 if none is. */
     private long awaitingReplySince = -1;
-    /**
-     * The number of socket reads since this end last replied. The next two fields count complete frames and pongs
-     * likewise.
-     */
+    /** The socket reads since this end last sent a frame; {@code frames} and {@code pongs} count likewise. */
     private int reads;
 
     private int frames;
@@ -52,7 +42,6 @@ final class KeepaliveMonitor {
         reads++;
     }
 
-    /** Records that a complete frame was received. */
     void onFrame(boolean expectsReply) {
         frames++;
         if (!expectsReply) {
@@ -82,11 +71,7 @@ final class KeepaliveMonitor {
         }
     }
 
-    /**
-     * Returns the action that is due now.
-     *
-     * @param timeoutMillis how long a reply may be outstanding before the peer is considered dead
-     */
+    /** Returns whether to ping, pong or close now, given how long the remote end may take to reply. */
     Action check(long now, long timeoutMillis) {
         if (awaitingReplySince >= 0 && now - awaitingReplySince > timeoutMillis) {
             return Action.CLOSE;

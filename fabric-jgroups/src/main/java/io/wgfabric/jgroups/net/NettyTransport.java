@@ -18,10 +18,12 @@ import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.wgfabric.jgroups.net.RaftMemberAddressResolver.DialTarget;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
@@ -34,28 +36,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class NettyTransport implements AutoCloseable {
     private static final int CONNECT_TIMEOUT_MILLIS = 1000;
-    /**
-     * Limits the bytes buffered for a slow member. Further frames are dropped, and higher layers retransmit them as
-     * needed.
-     */
+    /** Limits the bytes buffered for a slow member. Further frames are dropped; higher layers retransmit them. */
     private static final WriteBufferWaterMark WRITE_WATER_MARK = new WriteBufferWaterMark(2 << 20, 4 << 20);
-    /**
-     * The kernel send buffer size. It is small because data queued there is invisible to us and delays all later
-     * frames.
-     */
+    /** The kernel send buffer size, kept small because data queued in the kernel delays all later frames. */
     private static final int SEND_BUFFER_BYTES = 256 << 10;
 
     private static final int MAX_FRAME_BYTES = 16 << 20;
     private static final int MAX_HANDSHAKES = 128;
 
-    /** Creates the connection handler for a new channel. */
     interface ConnectionFactory {
-        /**
-         * Creates a connection.
-         *
-         * @param dialTarget the address that was dialed, or null for an inbound channel
-         */
-        RaftMemberConnection create(Channel channel, RaftMemberAddressResolver.@Nullable DialTarget dialTarget);
+        /** Creates the handler for a new Netty channel; {@code dialTarget} is null for an inbound channel. */
+        RaftMemberConnection create(Channel channel, @Nullable DialTarget dialTarget);
     }
 
     private final TransportConfig config;
@@ -68,20 +59,11 @@ final class NettyTransport implements AutoCloseable {
         this.connectionFactory = connectionFactory;
         this.eventLoop = new MultiThreadIoEventLoopGroup(
                 1, new DefaultThreadFactory("fabric-net-" + member, true), NioIoHandler.newFactory());
-        this.tlsExecutor = new ThreadPoolExecutor(
-                2,
-                2,
-                0,
-                TimeUnit.SECONDS,
-                new ArrayBlockingQueue<>(MAX_HANDSHAKES),
-                new DefaultThreadFactory("fabric-tls-" + member, true));
+        ThreadFactory tlsThreads = new DefaultThreadFactory("fabric-tls-" + member, true);
+        this.tlsExecutor =
+                new ThreadPoolExecutor(2, 2, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_HANDSHAKES), tlsThreads);
     }
 
-    /**
-     * Binds the server socket.
-     *
-     * @throws IOException if the address cannot be bound
-     */
     void listen() throws IOException {
         InetSocketAddress address = config.bind();
         ChannelFuture bindFuture = new ServerBootstrap()
@@ -97,7 +79,7 @@ final class NettyTransport implements AutoCloseable {
         }
     }
 
-    ChannelFuture dial(RaftMemberAddressResolver.DialTarget target) {
+    ChannelFuture dial(DialTarget target) {
         return new Bootstrap()
                 .group(eventLoop)
                 .channel(NioSocketChannel.class)
@@ -106,7 +88,7 @@ final class NettyTransport implements AutoCloseable {
                 .connect(target.address);
     }
 
-    private ChannelInitializer<Channel> initializer(RaftMemberAddressResolver.@Nullable DialTarget dialTarget) {
+    private ChannelInitializer<Channel> initializer(@Nullable DialTarget dialTarget) {
         return new ChannelInitializer<>() {
             @Override
             protected void initChannel(Channel channel) {

@@ -4,12 +4,14 @@ import io.netty.channel.Channel;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.wgfabric.jgroups.net.RaftMemberAddressResolver.DialTarget;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
@@ -41,7 +43,6 @@ public final class RaftConnectionManager implements AutoCloseable {
 
     private static final long TICK_MILLIS = 100;
     private static final long RESOLVE_INTERVAL_MILLIS = 1000;
-    /** The time allowed for a new connection to complete its handshake before it is closed. */
     private static final long HANDSHAKE_TIMEOUT_MILLIS = 3000;
     /** The maximum number of inbound connections awaiting a handshake; beyond it the oldest is evicted. */
     private static final int MAX_PENDING_HANDSHAKES = 32;
@@ -68,13 +69,7 @@ public final class RaftConnectionManager implements AutoCloseable {
     private volatile boolean closed;
     private long lastTick;
 
-    /**
-     * Creates a connection manager.
-     *
-     * @param handshake the handshake that this member sends
-     * @param keepaliveTimeout supplies the time in milliseconds after which an unresponsive member is considered dead;
-     *     called for every check
-     */
+    /** Creates a manager that drops a member after {@code keepaliveTimeout} milliseconds without a reply. */
     public RaftConnectionManager(
             TransportConfig config,
             RaftMemberHandshake handshake,
@@ -92,11 +87,6 @@ public final class RaftConnectionManager implements AutoCloseable {
                 new DefaultThreadFactory("fabric-resolver-" + handshake.member(), true));
     }
 
-    /**
-     * Starts listening and dialing.
-     *
-     * @throws IOException if the bind address cannot be bound
-     */
     public void start() throws IOException {
         transport.listen();
         var unused = resolverExecutor.scheduleWithFixedDelay(
@@ -105,7 +95,7 @@ public final class RaftConnectionManager implements AutoCloseable {
         transport.schedulePeriodic(TICK_MILLIS, this::safeTick);
     }
 
-    private RaftMemberConnection onOpened(Channel channel, RaftMemberAddressResolver.@Nullable DialTarget dialTarget) {
+    private RaftMemberConnection onOpened(Channel channel, @Nullable DialTarget dialTarget) {
         RaftMemberConnection connection = new RaftMemberConnection(this, channel, dialTarget, now());
         pendingHandshakes.add(connection);
         channel.closeFuture().addListener(future -> onClosed(connection));
@@ -119,10 +109,7 @@ public final class RaftConnectionManager implements AutoCloseable {
         return connection;
     }
 
-    /**
-     * Closes one inbound connection if too many are awaiting a handshake. It is the oldest one of the host that has the
-     * most.
-     */
+    /** If too many inbound connections await a handshake, closes the oldest one from the host with the most. */
     private void evictExcessHandshake() {
         Map<String, List<RaftMemberConnection>> byHost = pendingHandshakes.stream()
                 .filter(pending -> pending.dialTarget() == null)
@@ -138,12 +125,12 @@ public final class RaftConnectionManager implements AutoCloseable {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
-    /** Runs the periodic connection maintenance and logs any exception, so that the timer keeps running. */
     private void safeTick() {
         try {
             tick();
         } catch (RuntimeException e) {
-            LOG.log(System.Logger.Level.ERROR, "Periodic connection check failed on member " + self(), e);
+            // An uncaught exception would cancel the timer.
+            LOG.log(Level.ERROR, "Periodic connection check failed on member " + self(), e);
         }
     }
 
@@ -170,7 +157,7 @@ public final class RaftConnectionManager implements AutoCloseable {
         if (!initialDiscovery.isDone() && resolver.allMatch(target -> target.responded || isConnected(target))) {
             initialDiscovery.complete(null);
         }
-        for (RaftMemberAddressResolver.DialTarget target : resolver.targets()) {
+        for (DialTarget target : resolver.targets()) {
             if (!target.dialing && now >= target.nextDialAt && !isConnected(target)) {
                 dial(target);
             }
@@ -178,7 +165,7 @@ public final class RaftConnectionManager implements AutoCloseable {
     }
 
     /** Returns whether the member at this address is connected or is the local member. */
-    private boolean isConnected(RaftMemberAddressResolver.DialTarget target) {
+    private boolean isConnected(DialTarget target) {
         String member = target.member;
         return member != null
                 ? isConnected(member)
@@ -190,16 +177,12 @@ public final class RaftConnectionManager implements AutoCloseable {
     }
 
     private boolean hasConnectionTo(InetSocketAddress address) {
-        for (RaftMemberConnection connection : established.values()) {
-            RaftMemberHandshake remote = connection.handshake();
-            if (remote != null && remote.listensOn(address)) {
-                return true;
-            }
-        }
-        return false;
+        return established.values().stream()
+                .map(RaftMemberConnection::handshake)
+                .anyMatch(remote -> remote != null && remote.listensOn(address));
     }
 
-    private void dial(RaftMemberAddressResolver.DialTarget target) {
+    private void dial(DialTarget target) {
         target.dialing = true;
         transport.dial(target).addListener(future -> {
             if (!future.isSuccess()) {
@@ -233,7 +216,7 @@ public final class RaftConnectionManager implements AutoCloseable {
                 return true;
             }
         } catch (RuntimeException e) {
-            LOG.log(System.Logger.Level.WARNING, "Member " + self() + " failed to authorize a connection", e);
+            LOG.log(Level.WARNING, "Member " + self() + " failed to authorize a connection", e);
             return false;
         }
         authorizer.recordRejection(
@@ -241,18 +224,15 @@ public final class RaftConnectionManager implements AutoCloseable {
         return false;
     }
 
-    /**
-     * Accepts or rejects a connection after its handshake. Of two duplicate connections, both ends keep the same one.
-     */
+    /** Accepts or rejects a connection after its handshake. Of two duplicates, both ends keep the same one. */
     void onHandshake(RaftMemberConnection connection, RaftMemberHandshake remote) {
         RaftMemberHandshake local = localHandshake;
         String member = remote.member();
-        RaftMemberAddressResolver.DialTarget target = connection.dialTarget();
+        DialTarget target = connection.dialTarget();
         if (!remote.group().equals(local.group())) {
             LOG.log(
-                    System.Logger.Level.DEBUG,
-                    "Rejecting connection {0}: the remote member belongs to a different"
-                            + " cluster, or to a different restore of this cluster ({1})",
+                    Level.DEBUG,
+                    "Rejecting {0}: it belongs to another cluster or another restore of this cluster ({1})",
                     connection,
                     remote.group());
             connection.closeGracefully();
@@ -289,15 +269,11 @@ public final class RaftConnectionManager implements AutoCloseable {
         return true;
     }
 
-    /** Notifies the listener that a connected member has announced the random ID of its cluster. */
     void onHandshakeUpdate() {
         listener.onConnectivityChange();
     }
 
-    private void register(
-            RaftMemberConnection connection,
-            RaftMemberHandshake remote,
-            RaftMemberAddressResolver.@Nullable DialTarget target) {
+    private void register(RaftMemberConnection connection, RaftMemberHandshake remote, @Nullable DialTarget target) {
         String member = remote.member();
         if (target != null) {
             target.onConnected(member);
@@ -317,10 +293,7 @@ public final class RaftConnectionManager implements AutoCloseable {
         listener.onConnectivityChange();
     }
 
-    /**
-     * Returns whether a new connection should replace the existing one. It does if the member has restarted or if the
-     * same side dialed both; otherwise the connection dialed by the lower member ID wins.
-     */
+    /** A new connection wins after a restart, if the same side dialed both, or if the lower member ID dialed it. */
     private boolean replaces(
             RaftMemberConnection connection, RaftMemberHandshake remote, RaftMemberConnection existing) {
         RaftMemberHandshake existingHandshake = existing.handshake();
@@ -356,11 +329,8 @@ public final class RaftConnectionManager implements AutoCloseable {
                 String member = in.readUTF();
                 InetAddress host = NetUtil.createInetAddressFromIpAddressString(in.readUTF());
                 int port = in.readInt();
-                if (host != null
-                        && port > 0
-                        && port <= 0xffff
-                        && !member.equals(self())
-                        && authorizer.mayReplicate(member)) {
+                boolean validPort = port > 0 && port <= 0xffff;
+                if (host != null && validPort && !member.equals(self()) && authorizer.mayReplicate(member)) {
                     resolver.addGossiped(member, new InetSocketAddress(host, port));
                 }
             }
@@ -379,11 +349,11 @@ public final class RaftConnectionManager implements AutoCloseable {
     }
 
     void onKeepaliveTimeout(RaftMemberConnection connection) {
-        LOG.log(System.Logger.Level.INFO, "Member {0}: {1} is not responding; reconnecting", self(), connection);
+        LOG.log(Level.INFO, "Member {0}: {1} is not responding; reconnecting", self(), connection);
     }
 
     void onError(RaftMemberConnection connection, Throwable cause) {
-        LOG.log(System.Logger.Level.DEBUG, "{0}: {1}: {2}", self(), connection, cause.toString());
+        LOG.log(Level.DEBUG, "Member {0}: connection to {1} failed: {2}", self(), connection, cause.toString());
     }
 
     private String self() {
@@ -392,7 +362,7 @@ public final class RaftConnectionManager implements AutoCloseable {
 
     void onClosed(RaftMemberConnection connection) {
         pendingHandshakes.remove(connection);
-        RaftMemberAddressResolver.DialTarget target = connection.dialTarget();
+        DialTarget target = connection.dialTarget();
         RaftMemberHandshake remote = connection.handshake();
         boolean wasEstablished = remote != null && established.remove(remote.member(), connection);
         if (target != null && connection.wasOpen()) {
@@ -407,10 +377,7 @@ public final class RaftConnectionManager implements AutoCloseable {
         }
     }
 
-    /**
-     * Sends a frame from any thread without blocking. Returns false without sending if the member is currently
-     * unreachable.
-     */
+    /** Sends a frame from any thread without blocking. Returns false if the member is unreachable. */
     public boolean send(String member, FrameType type, byte[] payload) {
         RaftMemberConnection connection = established.get(member);
         return connection != null && connection.send(type, payload);
@@ -430,16 +397,12 @@ public final class RaftConnectionManager implements AutoCloseable {
         }
     }
 
-    /** Returns a member's handshake, or null if the member is not connected. */
     public @Nullable RaftMemberHandshake handshakeOf(String member) {
         RaftMemberConnection connection = established.get(member);
         return connection == null ? null : connection.handshake();
     }
 
-    /**
-     * Waits until every known address has completed a handshake or refused the connection, or until the timeout
-     * elapses.
-     */
+    /** Waits, at most for this long, until every known address has answered or refused a connection. */
     public void awaitInitialDiscovery(long millis) {
         initialDiscovery.completeOnTimeout(null, millis, TimeUnit.MILLISECONDS).join();
     }

@@ -1,5 +1,6 @@
 package io.wgfabric.jgroups.net;
 
+import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -23,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftMemberAddressResolver {
     private static final System.Logger LOG = System.getLogger(RaftMemberAddressResolver.class.getName());
-    /** The maximum number of addresses to dial. */
     private static final int MAX_TARGETS = 256;
 
     private static final long INITIAL_BACKOFF_MILLIS = 200;
@@ -49,7 +49,6 @@ final class RaftMemberAddressResolver {
             this.address = address;
         }
 
-        /** Records a failed attempt and schedules a retry with exponential backoff. */
         void onDialFailed(long now) {
             onClosed(now);
             failures++;
@@ -87,10 +86,7 @@ final class RaftMemberAddressResolver {
         this.members = members;
     }
 
-    /**
-     * Fetches the member addresses from the application and resolves their host names. May block for a long time; each
-     * result is published immediately.
-     */
+    /** Fetches and resolves the member addresses. May block on DNS, so each result is published immediately. */
     void refresh() {
         try {
             List<InetSocketAddress> current = List.copyOf(members.get());
@@ -110,21 +106,19 @@ final class RaftMemberAddressResolver {
             }
             allResolved = resolved.keySet().containsAll(current);
         } catch (RuntimeException e) {
-            LOG.log(System.Logger.Level.WARNING, "Failed to get the list of member addresses", e);
+            LOG.log(Level.WARNING, "Failed to get the list of member addresses", e);
         }
     }
 
     private void resolve(InetSocketAddress name) {
         try {
-            resolved.put(
-                    name,
-                    Arrays.stream(InetAddress.getAllByName(name.getHostString()))
-                            .map(host -> new InetSocketAddress(host, name.getPort()))
-                            .toList());
+            List<InetSocketAddress> found = Arrays.stream(InetAddress.getAllByName(name.getHostString()))
+                    .map(host -> new InetSocketAddress(host, name.getPort()))
+                    .toList();
+            resolved.put(name, found);
             unresolvable.remove(name);
         } catch (UnknownHostException e) {
-            System.Logger.Level level =
-                    unresolvable.add(name) ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG;
+            Level level = unresolvable.add(name) ? Level.WARNING : Level.DEBUG;
             LOG.log(level, "Cannot resolve manager address {0}; retrying", name.getHostString());
         }
     }
@@ -157,7 +151,6 @@ final class RaftMemberAddressResolver {
         }
     }
 
-    /** Returns all currently known dial targets. */
     List<DialTarget> targets() {
         List<InetSocketAddress> current = new ArrayList<>(configured);
         current.addAll(gossiped.values());

@@ -20,11 +20,6 @@ public final class RaftMemberAuthorizer {
     private final Set<String> loggedPeers = ConcurrentHashMap.newKeySet();
     private final LongAdder rejections = new LongAdder();
 
-    /**
-     * Creates an authorizer.
-     *
-     * @param memberFilter tests a member ID; called for every message, so it must be fast
-     */
     public RaftMemberAuthorizer(Predicate<String> memberFilter, Supplier<VoterConfiguration> configuration) {
         this.memberFilter = memberFilter;
         this.configuration = configuration;
@@ -48,7 +43,6 @@ public final class RaftMemberAuthorizer {
         }
     }
 
-    /** Returns the number of rejections since startup. */
     public long rejectionCount() {
         return rejections.sum();
     }

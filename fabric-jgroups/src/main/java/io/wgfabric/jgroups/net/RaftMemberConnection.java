@@ -10,6 +10,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslHandler;
+import io.wgfabric.jgroups.net.RaftMemberAddressResolver.DialTarget;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
@@ -27,7 +28,7 @@ final class RaftMemberConnection extends ChannelDuplexHandler {
     private final RaftConnectionManager manager;
     private final Channel channel;
     /** The address that was dialed, or null for an inbound connection. */
-    private final RaftMemberAddressResolver.@Nullable DialTarget dialTarget;
+    private final @Nullable DialTarget dialTarget;
 
     private final long createdAt;
     private final KeepaliveMonitor keepalive;
@@ -35,11 +36,7 @@ final class RaftMemberConnection extends ChannelDuplexHandler {
     private X509Certificate @Nullable [] peerCertificates;
     private boolean wasOpen;
 
-    RaftMemberConnection(
-            RaftConnectionManager manager,
-            Channel channel,
-            RaftMemberAddressResolver.@Nullable DialTarget dialTarget,
-            long now) {
+    RaftMemberConnection(RaftConnectionManager manager, Channel channel, @Nullable DialTarget dialTarget, long now) {
         this.manager = manager;
         this.channel = channel;
         this.dialTarget = dialTarget;
@@ -47,10 +44,7 @@ final class RaftMemberConnection extends ChannelDuplexHandler {
         this.keepalive = new KeepaliveMonitor(now);
     }
 
-    /**
-     * Returns a handler that records every read, ahead of TLS and frame decoding, so that a large frame on a slow link
-     * also counts as activity.
-     */
+    /** Returns a handler that reports raw reads to the keepalive monitor, so that partial frames count too. */
     ChannelInboundHandlerAdapter activityHandler() {
         return new ChannelInboundHandlerAdapter() {
             @Override
@@ -61,7 +55,7 @@ final class RaftMemberConnection extends ChannelDuplexHandler {
         };
     }
 
-    RaftMemberAddressResolver.@Nullable DialTarget dialTarget() {
+    @Nullable DialTarget dialTarget() {
         return dialTarget;
     }
 
@@ -69,17 +63,14 @@ final class RaftMemberConnection extends ChannelDuplexHandler {
         return createdAt;
     }
 
-    /** Returns whether the channel was ever active. */
     boolean wasOpen() {
         return wasOpen;
     }
 
-    /** Returns the remote host. */
     String host() {
         return channel.remoteAddress() instanceof InetSocketAddress remote ? remote.getHostString() : "";
     }
 
-    /** Returns the peer's handshake, or null if it has not been received yet. */
     @Nullable RaftMemberHandshake handshake() {
         return handshake;
     }
@@ -172,7 +163,6 @@ final class RaftMemberConnection extends ChannelDuplexHandler {
         var unused = context.write(frame, promise);
     }
 
-    /** Runs the keepalive check: sends a ping or pong if one is due, or aborts a dead connection. */
     void tick(long now, long timeoutMillis) {
         switch (keepalive.check(now, timeoutMillis)) {
             case NONE -> {}

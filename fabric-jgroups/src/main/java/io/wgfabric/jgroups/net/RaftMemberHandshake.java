@@ -27,7 +27,6 @@ public record RaftMemberHandshake(
         return new RaftMemberHandshake(group, member, incarnation, id, host, port);
     }
 
-    /** Returns whether the given address is the one that the sender of this handshake advertises. */
     boolean listensOn(InetSocketAddress address) {
         return address.getPort() == port
                 && address.getAddress().getHostAddress().equals(host);
@@ -49,11 +48,6 @@ public record RaftMemberHandshake(
         return bytes.toByteArray();
     }
 
-    /**
-     * Decodes a handshake.
-     *
-     * @throws IOException if the bytes are malformed or the version is unsupported
-     */
     static RaftMemberHandshake decode(byte[] bytes) throws IOException {
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
             int version = in.readUnsignedByte();

@@ -14,13 +14,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The network settings of a Raft member. All traffic between members uses one TCP port.
  *
- * @param bind the address to listen on
- * @param advertised the address announced to other members instead, behind NAT or in a container
- * @param members supplies the current member addresses; called every second, and unresolved names are resolved each
- *     time
+ * @param advertised the address announced instead of {@code bind}, behind NAT or in a container
+ * @param members supplies the current member addresses, which are fetched and resolved every second
  * @param tls the context for mutual TLS 1.3, or null for plaintext in tests
- * @param memberIdExtractor maps a certificate chain (leaf first) to a member ID; called throughout the life of a
- *     connection
+ * @param memberIdExtractor maps a certificate chain (leaf first) to a member ID; called repeatedly
  * @param sourceFilter tests the source address of each inbound connection, before TLS
  */
 public record TransportConfig(

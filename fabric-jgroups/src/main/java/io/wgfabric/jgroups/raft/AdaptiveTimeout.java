@@ -5,10 +5,7 @@ package io.wgfabric.jgroups.raft;
  * and returns to the minimum after a period without them.
  */
 final class AdaptiveTimeout {
-    /**
-     * The length of the window in which delays are observed, as a multiple of the minimum timeout. An observation
-     * counts for one to two windows.
-     */
+    /** How long observed delays are remembered, in minimum timeouts. A delay counts for one to two such windows. */
     private static final int WINDOW_TIMEOUTS = 100;
 
     private final long minMillis;
@@ -26,7 +23,6 @@ final class AdaptiveTimeout {
         return Math.max(minMillis, Math.max(windowMax, previousWindowMax));
     }
 
-    /** Returns whether the given duration is at most the maximum timeout. */
     boolean isWithinMax(long millis) {
         return millis <= maxMillis;
     }
@@ -39,7 +35,7 @@ final class AdaptiveTimeout {
         }
     }
 
-    /** Raises the timeout to this value. A single call at most doubles it, because the cause may be a one-off pause. */
+    /** Raises the timeout to the given value, but at most doubles it, because the cause may be a one-off pause. */
     void raiseTo(long millis) {
         windowMax = Math.max(windowMax, Math.min(maxMillis, Math.min(millis, 2 * millis())));
     }

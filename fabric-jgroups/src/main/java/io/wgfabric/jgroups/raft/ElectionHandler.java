@@ -50,9 +50,7 @@ final class ElectionHandler {
 
     private long votesRequestedAt;
 
-    /**
-     * The last term known to have had a leader. The next two fields hold when that leader was first seen, and its ID.
-     */
+    /** The last term known to have had a leader, namely {@code lastLeader}, first seen at {@code leaderElectedAt}. */
     private long lastLeaderTerm = -1;
 
     private long leaderElectedAt = NEVER;
@@ -61,10 +59,7 @@ final class ElectionHandler {
     /** The last term whose election was triggered by a leadership transfer. */
     private long transferTerm;
 
-    /**
-     * The ID of the leader that last timed out, or null once it makes contact again. The next field holds the time of
-     * its last contact.
-     */
+    /** The ID of the leader that last timed out, or null once it makes contact again. */
     private @Nullable String suspectedLeader;
 
     private long suspectedLeaderContact;
@@ -89,28 +84,22 @@ final class ElectionHandler {
         setDeadline(leaderTimeout.millis());
     }
 
-    /** Makes the election timer expire immediately. */
     void expireTimer() {
         deadline = core.now;
     }
 
     /**
-     * Sets the deadline to this delay plus jitter, so that members do not all campaign at once. The jitter only needs
-     * to cover an election's round trips, so it does not grow with the leader timeout.
+     * Schedules the next election after this delay plus jitter, which only needs to cover an election's round trips.
      */
     private void setDeadline(long millis) {
         deadline = core.now + millis + jitter.nextLong(campaignTimeout.millis());
     }
 
-    /** Returns the time at which the leader or the current campaign times out. */
     long deadline() {
         return deadline;
     }
 
-    /**
-     * Returns the election timeout, within which an election or any other quorum operation should complete. It is at
-     * least the leader timeout.
-     */
+    /** Returns the election timeout, within which an election or any other quorum operation should complete. */
     long timeout() {
         return Math.max(leaderTimeout.millis(), campaignTimeout.millis());
     }
@@ -124,10 +113,7 @@ final class ElectionHandler {
         resetTimer();
     }
 
-    /**
-     * Raises the leader timeout to cover an observed delay between two heartbeats of a live leader. Gaps beyond the
-     * maximum timeout indicate a partition and are ignored.
-     */
+    /** Raises the leader timeout above an observed heartbeat gap, unless the gap is so long that it was a partition. */
     private void recordLeaderGap(long millis) {
         if (leaderTimeout.isWithinMax(millis)) {
             leaderTimeout.raiseTo(millis + millis / 2);
@@ -139,12 +125,10 @@ final class ElectionHandler {
         campaignTimeout.raiseTo(ROUND_TRIPS * millis);
     }
 
-    /** Doubles the timeout for the next campaign. */
     private void backOff() {
         campaignTimeout.raiseTo(2 * campaignTimeout.millis());
     }
 
-    /** Records that the current term has a leader. */
     private void onLeaderKnown() {
         neededAsCandidate = false;
         if (core.term != lastLeaderTerm) {
@@ -152,17 +136,13 @@ final class ElectionHandler {
                 backOff();
             }
             lastLeaderTerm = core.term;
-            // Losing a leader soon after a transfer is no sign of a short timeout, because no timeout triggered its
-            // election.
+            // A short-lived leader after a transfer is no sign of a short timeout: no timeout elected it.
             leaderElectedAt = core.term == transferTerm ? NEVER : core.now;
             lastLeader = core.leader;
         }
     }
 
-    /**
-     * Records a message from a member. If it is the leader that timed out, the leader timeout was too short and is
-     * raised.
-     */
+    /** Raises the leader timeout if the sender is a leader that this member wrongly considered dead. */
     void onMessageFrom(String from) {
         if (from.equals(suspectedLeader)) {
             suspectedLeader = null;
@@ -170,9 +150,7 @@ final class ElectionHandler {
         }
     }
 
-    /**
-     * Returns whether this member considers a leader to be alive. A leader without a quorum has already stepped down.
-     */
+    /** Returns whether this member considers a leader to be alive. A leader without a quorum steps down. */
     boolean hasLeaderLease() {
         return core.role == Role.LEADER
                 || (core.leader != null && core.now - lastLeaderContact < leaderTimeout.millis());
@@ -202,7 +180,6 @@ final class ElectionHandler {
         }
     }
 
-    /** Returns whether this member is the only voter, which can elect itself immediately. */
     private boolean isSoleVoter() {
         return core.configuration().voters().size() == 1 && core.isVoter();
     }
@@ -258,8 +235,7 @@ final class ElectionHandler {
 
     /** Handles a vote request for the current term, or a pre-vote request for a later one. */
     void handleVoteRequest(String from, VoteRequest request) {
-        // Section 3.6.1: the log with the later last term is more up to date; if the terms are equal, the longer log
-        // is.
+        // Section 3.6.1: the log with the later last term is more up to date; for equal terms, the longer log.
         boolean logUpToDate = request.lastTerm() > core.log.lastTerm()
                 || (request.lastTerm() == core.log.lastTerm() && request.lastIndex() >= core.log.lastIndex());
         boolean canGrant = logUpToDate && !core.probation.isActive();

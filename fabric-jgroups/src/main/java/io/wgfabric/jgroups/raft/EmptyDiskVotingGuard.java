@@ -30,7 +30,7 @@ final class EmptyDiskVotingGuard {
     private final RaftCore core;
     private final long token;
     private boolean active;
-    /** The term of the current leader. The next field holds that leader's commit index at first contact. */
+    /** The current leader's term; {@code initialLeaderCommit} is that leader's commit index at first contact. */
     private long leaderTerm;
 
     private long initialLeaderCommit;
@@ -72,10 +72,7 @@ final class EmptyDiskVotingGuard {
         }
     }
 
-    /**
-     * Lifts the voting ban of a new member, or asks the leader to readmit a voter that lost its disk. Called after each
-     * accepted append request.
-     */
+    /** Lets a new member vote, or asks the leader to readmit a voter that lost its disk. Called after each append. */
     void advance(String leader) {
         boolean configurationKnown = core.commitIndex >= initialLeaderCommit
                 && core.log.hasTerm(core.commitIndex)
@@ -91,10 +88,7 @@ final class EmptyDiskVotingGuard {
         }
     }
 
-    /**
-     * Lets this member vote again once the no-op entry that it requested is committed and persisted. The entry must not
-     * have been overwritten in the meantime.
-     */
+    /** Lets this member vote again once the no-op entry that it requested is committed, persisted and unchanged. */
     void endStep() {
         if (active && tokenIndex > 0 && tokenIndex <= Math.min(core.commitIndex, core.persistedIndex)) {
             active = !(core.log.hasTerm(tokenIndex)

@@ -18,17 +18,13 @@ final class FollowerProgress {
     State state = State.PROBE;
     /** The highest index known to be persisted on the follower and to match the leader's log. */
     long matchIndex;
-    /** The index of the next entry to send. */
+
     long nextIndex;
 
     boolean probeSent;
     boolean heartbeatDue = true;
-    /** The time of the follower's last response. */
     long lastContact;
-    /**
-     * The time at which the follower last acknowledged a heartbeat round, confirming this leader. A voter on probation
-     * responds without confirming.
-     */
+    /** When the follower last confirmed this leader. A voter that lost its disk responds without confirming. */
     long confirmedAt;
     /** The latest heartbeat round that the follower has confirmed. */
     long confirmedRound;
@@ -43,7 +39,6 @@ final class FollowerProgress {
     SnapshotMeta snapshot = SnapshotMeta.NONE;
     long chunkOffset;
     long chunkSentAt;
-    /** The time in milliseconds after which an unacknowledged snapshot chunk is resent. */
     long chunkTimeout;
 
     boolean chunkOutstanding;

@@ -9,10 +9,7 @@ import java.io.ByteArrayOutputStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Handles log replication on a follower (dissertation sections 3.5 and 5.1). Every message passed in has the current
- * term.
- */
+/** Handles log replication on a follower (dissertation sections 3.5 and 5.1), for messages of the current term. */
 final class FollowerRole {
 
     /** A partially received snapshot. Chunks of another snapshot or from another leader are never mixed in. */
@@ -88,10 +85,7 @@ final class FollowerRole {
         return core.log.hasTerm(index) && core.log.term(index) == term;
     }
 
-    /**
-     * Appends an entry unless the log already contains it (section 3.5). Truncates only from the first entry with a
-     * different term, and never at or below the commit index.
-     */
+    /** Appends an entry unless the log has it, first truncating any conflicting uncommitted entries (section 3.5). */
     private void appendIfAbsent(RaftEntry entry) {
         if (entry.index() <= core.log.lastIndex()) {
             if (!core.log.hasTerm(entry.index())) {
@@ -115,10 +109,7 @@ final class FollowerRole {
                 + " the voters, move its data directory aside and rejoin the cluster");
     }
 
-    /**
-     * Returns the last index at which the logs may match, skipping the whole conflicting term but stopping at the
-     * commit index.
-     */
+    /** Returns the last index at which this log may match the leader's, skipping the whole conflicting term. */
     private long conflictHint(long previousIndex) {
         long index = Math.min(previousIndex, core.log.lastIndex());
         if (index < previousIndex) {
@@ -131,12 +122,10 @@ final class FollowerRole {
         return index;
     }
 
-    /**
-     * Handles a snapshot chunk. Only one transfer runs at a time, chunks must arrive in order, and snapshots at or
-     * below the commit index are ignored.
-     */
+    /** Receives a snapshot chunk. Chunks must arrive in order; a snapshot at or below the commit index is ignored. */
     void handleSnapshotRequest(String from, SnapshotRequest request) {
         acceptLeader(from);
+        SnapshotMeta meta = request.meta();
         long round = core.probation.roundToConfirm(request.round());
         if (request.meta().index() <= core.commitIndex) {
             incoming = null;
@@ -149,12 +138,7 @@ final class FollowerRole {
         IncomingSnapshot current = incoming;
         if (current == null || !current.matches(from, request)) {
             current = new IncomingSnapshot(
-                    from,
-                    request.term(),
-                    request.meta(),
-                    request.size(),
-                    request.checksum(),
-                    new ByteArrayOutputStream());
+                    from, request.term(), meta, request.size(), request.checksum(), new ByteArrayOutputStream());
             incoming = current;
         }
         boolean inOrder = request.offset() == current.bytes().size();
@@ -170,12 +154,11 @@ final class FollowerRole {
             data = null;
         }
         if (data == null) {
-            core.send(
-                    from, new SnapshotResponse(core.term, round, request.meta().index(), received));
+            core.send(from, new SnapshotResponse(core.term, round, meta.index(), received));
             return;
         }
         incoming = null;
-        core.restore(request.meta(), data);
+        core.restore(meta, data);
         core.send(from, new AppendResponse(core.term, round, true, core.commitIndex, 0));
     }
 }

@@ -3,10 +3,7 @@ package io.wgfabric.jgroups.raft;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The in-memory suffix of the Raft log that follows a base index. The term at the base index is known, but its entry
- * may exist only in a snapshot.
- */
+/** The Raft log entries after a base index, in memory. Of the entry at the base index, only the term is known. */
 final class InMemoryRaftLog {
     private long baseIndex;
     private long baseTerm;
@@ -54,7 +51,6 @@ final class InMemoryRaftLog {
         entries.add(entry);
     }
 
-    /** Removes the entries at and after this index. */
     void truncateFrom(long index) {
         entries.subList((int) (index - baseIndex - 1), entries.size()).clear();
     }

@@ -43,7 +43,6 @@ final class LeaderRole {
         transfer.stop();
     }
 
-    /** Returns whether this member is the leader and has committed an entry in its current term. */
     boolean hasCommittedInTerm() {
         return core.role == Role.LEADER && core.commitIndex >= noopIndex;
     }
@@ -53,13 +52,9 @@ final class LeaderRole {
             core.rejectProposal(proposal, RejectReason.NOT_LEADER);
             return;
         }
+        long index = core.log.lastIndex() + 1;
         RaftEntry entry = new RaftEntry(
-                core.log.lastIndex() + 1,
-                core.term,
-                RaftEntry.Kind.COMMAND,
-                proposal.origin(),
-                proposal.requestId(),
-                proposal.data());
+                index, core.term, RaftEntry.Kind.COMMAND, proposal.origin(), proposal.requestId(), proposal.data());
         if (transfer.isInProgress() || uncommittedBytes + entry.sizeBytes() > core.settings.maxUncommittedBytes()) {
             core.rejectProposal(proposal, RejectReason.BUSY);
             return;
@@ -69,10 +64,7 @@ final class LeaderRole {
         replicator.notifyOnCommit(proposal.from(), entry.index());
     }
 
-    /**
-     * Appends the no-op entry that a voter needs in order to vote again after restarting with an empty disk. At most
-     * one is pending at a time; see {@link EmptyDiskVotingGuard}.
-     */
+    /** Appends the no-op entry that lets a voter vote again after losing its disk; see {@link EmptyDiskVotingGuard}. */
     void handleReadmit(String member, long token) {
         FollowerProgress peer =
                 core.role == Role.LEADER && core.configuration().contains(member) ? replicator.peer(member) : null;
@@ -117,10 +109,7 @@ final class LeaderRole {
         }
     }
 
-    /**
-     * Advances the commit index. Only entries from the current term are committed by counting replicas; earlier entries
-     * commit with them (section 3.6.2). Only voters in the current configuration count.
-     */
+    /** Commits the latest entry of the current term that a quorum of voters has persisted (section 3.6.2). */
     private void advanceCommit() {
         VoterConfiguration configuration = core.configuration();
         if (configuration.isEmpty()) {

@@ -12,43 +12,34 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Replicates the leader's log to the voters and to all connected learners (dissertation sections 3.5, 4.2.1, 5.1 and
- * 10.2).
- */
+/** Replicates the leader's log to voters and connected learners (dissertation sections 3.5, 4.2.1, 5.1, 10.2). */
 final class LogReplicator {
-    /**
-     * The number of election timeouts without progress after which a follower counts as stalled. The leader then stops
-     * retaining entries and snapshots for it.
-     */
+    /** The election timeouts without progress after which the leader stops retaining entries for a follower. */
     private static final int STALLED_FOLLOWER_TIMEOUTS = 100;
 
     /** The number of election timeouts without a new log entry after which the leader counts as idle. */
     private static final int IDLE_TIMEOUTS = 10;
 
-    /** The snapshot that is being sent to followers. */
     private record OutgoingSnapshot(SnapshotMeta meta, long size) {}
 
     private final RaftCore core;
     private final TreeMap<String, FollowerProgress> peers = new TreeMap<>();
     private OutgoingSnapshot outgoingSnapshot = new OutgoingSnapshot(SnapshotMeta.NONE, 0);
-    /**
-     * The time at which a follower last requested a new snapshot chunk. The next field records whether any follower has
-     * received one.
-     */
+    /** The time at which a follower last requested a new snapshot chunk. */
     private long snapshotProgressAt = Long.MIN_VALUE / 2;
 
     private boolean chunkDelivered;
     private long lastHeartbeat;
 
-    /** The last log index as of the previous tick. The next field holds the time at which it last changed. */
+    /** The last log index as of the previous tick; {@code lastAppendAt} is the time at which it last changed. */
     private long lastIndex;
 
     private long lastAppendAt;
 
-    /** The heartbeat round whose latency is being measured, or 0 if none. The next field holds its start time. */
+    /** The heartbeat round whose latency is being measured, or 0 if none. */
     private long timedRound;
 
     private long timedRoundStart;
@@ -84,10 +75,7 @@ final class LogReplicator {
         }
     }
 
-    /**
-     * Resends the outstanding snapshot chunk to members that have reconnected, because it was lost with the connection.
-     * Otherwise the backoff would delay them for about as long as they were disconnected.
-     */
+    /** Resends the outstanding snapshot chunk to reconnected members at once, instead of waiting out the backoff. */
     void onReconnected(Set<String> reconnected) {
         for (String id : reconnected) {
             FollowerProgress peer = peers.get(id);
@@ -107,24 +95,19 @@ final class LogReplicator {
         return peer == null ? 0 : peer.matchIndex;
     }
 
-    /**
-     * Returns the members that confirmed this leader within the given time. Members that respond without confirming do
-     * not count, because they cannot help commit entries.
-     */
+    /** Returns the followers that acknowledged this member as their leader within the given time. */
     SortedSet<String> confirmedWithin(long millis) {
-        TreeSet<String> result = new TreeSet<>();
-        for (FollowerProgress peer : peers.values()) {
-            if (core.now - peer.confirmedAt <= millis) {
-                result.add(peer.id);
-            }
-        }
-        return result;
+        return peersWhere(peer -> core.now - peer.confirmedAt <= millis);
     }
 
     SortedSet<String> confirmedRound(long round) {
+        return peersWhere(peer -> peer.confirmedRound >= round);
+    }
+
+    private SortedSet<String> peersWhere(Predicate<FollowerProgress> condition) {
         TreeSet<String> result = new TreeSet<>();
         for (FollowerProgress peer : peers.values()) {
-            if (peer.confirmedRound >= round) {
+            if (condition.test(peer)) {
                 result.add(peer.id);
             }
         }
@@ -165,10 +148,7 @@ final class LogReplicator {
         return isTransferActive() ? outgoingSnapshot.meta() : null;
     }
 
-    /**
-     * Returns the index after which log entries must be kept for followers that catch up from a snapshot. This includes
-     * the snapshot in transit.
-     */
+    /** Returns the index after which log entries must be kept for followers that catch up from a snapshot. */
     long retainAfterIndex() {
         long index =
                 chunkDelivered && isTransferActive() ? outgoingSnapshot.meta().index() : Long.MAX_VALUE;
@@ -278,17 +258,10 @@ final class LogReplicator {
         long previousTerm = core.log.term(previousIndex);
         peer.heartbeatDue = false;
         peer.sentCommit = Math.max(peer.sentCommit, Math.min(core.commitIndex, previousIndex + entries.size()));
-        core.effects
-                .earlyMessages()
-                .add(new OutboundMessage(
-                        peer.id,
-                        new AppendRequest(
-                                core.term,
-                                core.leaderRole.reads.round(),
-                                previousIndex,
-                                previousTerm,
-                                core.commitIndex,
-                                entries)));
+        long round = core.leaderRole.reads.round();
+        AppendRequest request =
+                new AppendRequest(core.term, round, previousIndex, previousTerm, core.commitIndex, entries);
+        core.effects.earlyMessages().add(new OutboundMessage(peer.id, request));
     }
 
     private void startSnapshot(FollowerProgress peer) {
@@ -300,29 +273,22 @@ final class LogReplicator {
         if (!peer.snapshot.equals(outgoingSnapshot().meta())) {
             startSnapshot(peer);
         }
+        long round = core.leaderRole.reads.round();
         boolean timedOut = peer.chunkOutstanding && core.now - peer.chunkSentAt >= peer.chunkTimeout;
         if (!peer.chunkOutstanding || timedOut) {
             // Back off: on a slow link the chunk is probably still in transit, and every resend delays later messages.
             peer.chunkTimeout *= timedOut ? 2 : 1;
             peer.chunkOutstanding = true;
             peer.chunkSentAt = core.now;
-            core.effects
-                    .chunks()
-                    .add(new SnapshotChunk(
-                            peer.id,
-                            core.term,
-                            core.leaderRole.reads.round(),
-                            peer.snapshot,
-                            outgoingSnapshot.size(),
-                            peer.chunkOffset));
+            SnapshotChunk chunk = new SnapshotChunk(
+                    peer.id, core.term, round, peer.snapshot, outgoingSnapshot.size(), peer.chunkOffset);
+            core.effects.chunks().add(chunk);
         }
         if (peer.heartbeatDue) {
             // Index 0 matches every log and verifies no entries, so this heartbeat cannot commit anything.
             peer.heartbeatDue = false;
-            core.effects
-                    .earlyMessages()
-                    .add(new OutboundMessage(
-                            peer.id, new AppendRequest(core.term, core.leaderRole.reads.round(), 0, 0, 0, List.of())));
+            AppendRequest heartbeat = new AppendRequest(core.term, round, 0, 0, 0, List.of());
+            core.effects.earlyMessages().add(new OutboundMessage(peer.id, heartbeat));
         }
     }
 
@@ -368,10 +334,7 @@ final class LogReplicator {
         return peer;
     }
 
-    /**
-     * Handles a rejected append request. Stale rejections, for an index that is known to match or for an earlier probe,
-     * are ignored.
-     */
+    /** Moves a follower's next index back after it rejected an append request. Outdated rejections are ignored. */
     private void handleRejection(FollowerProgress peer, AppendResponse response) {
         if (response.index() >= peer.matchIndex && response.hint() < peer.matchIndex && peer.state != State.SNAPSHOT) {
             // The follower may have rejoined with an empty disk. Underestimating its match index is safe.

@@ -35,9 +35,7 @@ public final class RaftCore {
         LEADER
     }
 
-    /**
-     * The placeholder for "no heartbeat round", which never confirms leadership. It precedes a leader's first round.
-     */
+    /** The heartbeat round number that never confirms leadership, because it precedes a leader's first round. */
     static final long NO_ROUND = 0;
 
     final String self;
@@ -48,18 +46,12 @@ public final class RaftCore {
     final LeaderRole leaderRole;
     final FollowerRole followerRole;
 
-    /**
-     * The voter configurations, keyed by the log index at which each takes effect. The first is the snapshot's
-     * (possibly empty); the last is active.
-     */
+    /** The voter configurations by the log index at which each takes effect, starting with the snapshot's. */
     final TreeMap<Long, VoterConfiguration> configurations = new TreeMap<>();
 
     Role role = Role.FOLLOWER;
     long term;
-    /**
-     * The last term in which this member may have been the leader before its most recent restart. This incarnation led
-     * no term up to and including it.
-     */
+    /** The last term in which this member may have been the leader before its most recent restart. */
     private long startTerm;
 
     @Nullable String vote;
@@ -122,11 +114,7 @@ public final class RaftCore {
         this.followerRole = new FollowerRole(this);
     }
 
-    /**
-     * Processes the events in order, then runs the timers.
-     *
-     * @param nowMillis the current monotonic time
-     */
+    /** Processes the events in order, then runs the timers up to the given monotonic time. */
     public RaftEffects step(long nowMillis, List<RaftEvent> events) {
         advanceClock(nowMillis);
         effects = new RaftEffects();
@@ -152,9 +140,8 @@ public final class RaftCore {
     }
 
     /**
-     * Returns the time until the next step is due if no event arrives: the next heartbeat on a leader, or the election
-     * deadline on other members. It is capped at one heartbeat interval, because the logical clock advances no further
-     * per step.
+     * Returns the time until the next heartbeat or election is due. It is capped at one heartbeat interval, because the
+     * logical clock advances no further per step.
      */
     public long millisUntilNextStep() {
         long deadline = role == Role.LEADER ? leaderRole.replicator.nextHeartbeat() : elections.deadline();
@@ -401,10 +388,6 @@ public final class RaftCore {
         return term;
     }
 
-    public @Nullable String vote() {
-        return vote;
-    }
-
     public @Nullable String leader() {
         return leader;
     }
@@ -432,9 +415,7 @@ public final class RaftCore {
         return log.get(index);
     }
 
-    /**
-     * Returns the current election timeout in milliseconds. A connected quorum elects a leader within a few timeouts.
-     */
+    /** Returns the current election timeout. A connected quorum elects a leader within a few timeouts. */
     public long electionMillis() {
         return elections.timeout();
     }
@@ -443,10 +424,7 @@ public final class RaftCore {
         return snapshot;
     }
 
-    /**
-     * Returns whether this leader is sending a snapshot. Taking a new one can be deferred meanwhile, because both would
-     * have to stay on disk.
-     */
+    /** Returns whether this member is a leader that is sending a snapshot to a follower. */
     public boolean isSendingSnapshot() {
         return role == Role.LEADER && leaderRole.replicator.isSendingSnapshot();
     }

@@ -5,27 +5,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk writes, messages and committed entries that one step of the Raft core produces. The caller must execute them
- * in order. The order is: install the snapshot, persist term and vote, send the {@link #earlyMessages} messages, append
- * and sync the entries, send {@link #messages} and snapshot chunks, apply committed entries, deliver query results.
- * None of {@code messages} may be sent before the writes are durable.
+ * The disk writes, messages and committed entries that one step of the Raft core produces. The caller must, in this
+ * order: install the snapshot, persist term and vote, send {@link #earlyMessages}, append and sync the entries, send
+ * {@link #messages} and snapshot chunks, apply committed entries, and deliver query results.
  */
 public final class RaftEffects {
 
-    /** A Raft message and its recipient. */
     public record OutboundMessage(String to, RaftMessage message) {}
 
-    /**
-     * A chunk of the {@link #pinnedSnapshot} snapshot to read from disk and send as a
-     * {@link RaftMessage.SnapshotRequest}.
-     */
+    /** A part of a snapshot to read from disk and send to a follower as a {@link RaftMessage.SnapshotRequest}. */
     public record SnapshotChunk(String to, long term, long round, SnapshotMeta meta, long size, long offset) {}
 
-    /**
-     * The atomically persisted Raft state: term, vote, and whether voting is suspended (probation).
-     *
-     * @param probation whether the member started with an empty disk and may not vote yet
-     */
+    /** Term and vote, persisted atomically. {@code probation} bars a member that started empty from voting. */
     public record HardState(long term, @Nullable String vote, boolean probation) {
         public HardState(long term, @Nullable String vote) {
             this(term, vote, false);
@@ -45,14 +36,10 @@ public final class RaftEffects {
     /** The reason why the core rejected a request. The codes are part of the wire format and must not change. */
     public enum RejectReason {
         NOT_LEADER(1),
-        /**
-         * The leader has not yet committed an entry in its term, or a membership change or leadership transfer is in
-         * progress.
-         */
+        /** The leader is new, or is changing the membership or transferring leadership. */
         BUSY(2),
         /** The learner has not caught up or is not connected. */
         NOT_READY(3),
-        /** The last voter cannot be removed. */
         LAST_VOTER(4),
         /** The leader cannot remove itself; it must transfer leadership first. */
         IS_LEADER(5);
@@ -63,7 +50,6 @@ public final class RaftEffects {
             this.code = code;
         }
 
-        /** Returns the wire code, which is positive. */
         public int code() {
             return code;
         }
@@ -88,10 +74,7 @@ public final class RaftEffects {
         return install;
     }
 
-    /**
-     * Returns the leader's append requests, which may be sent before its own log write completes. They may be sent in
-     * parallel with its own log write (section 10.2.1), once term and vote are persisted.
-     */
+    /** Returns the leader's append requests, which may be sent before its own log write completes (section 10.2.1). */
     public List<OutboundMessage> earlyMessages() {
         return earlyMessages;
     }
@@ -109,10 +92,7 @@ public final class RaftEffects {
         return chunks;
     }
 
-    /**
-     * Returns the snapshot being sent, or null. It must be pinned before {@link #chunks} are read, so that it stays on
-     * disk alongside the latest one.
-     */
+    /** Returns the snapshot being sent to followers, which must be kept on disk. Pin it before reading chunks. */
     public @Nullable SnapshotMeta pinnedSnapshot() {
         return pinnedSnapshot;
     }

@@ -3,12 +3,8 @@ package io.wgfabric.jgroups.raft;
 /**
  * An entry in the Raft log. The data array is shared and must not be modified.
  *
- * @param index the position in the log, starting at 1
- * @param term the term of the leader that created the entry
- * @param kind how to interpret the data
- * @param origin the incarnation of the proposing member, or 0
- * @param requestId the proposer's request number; together with {@code origin}, it lets the proposer recognize the
- *     entry when applying it
+ * @param origin the random ID of the proposing process, or 0
+ * @param requestId together with {@code origin}, lets the proposer recognize the entry when applying it
  * @param data a command, an encoded {@link VoterConfiguration}, or empty
  */
 @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
@@ -16,17 +12,11 @@ public record RaftEntry(long index, long term, Kind kind, long origin, long requ
 
     /** The type of a log entry. The codes are part of the disk and wire formats and must not change. */
     public enum Kind {
-        /**
-         * An empty entry that a new leader appends so that it can commit entries from earlier terms. See dissertation
-         * sections 3.6.2 and 6.4.
-         */
+        /** An empty entry that lets a new leader commit entries of earlier terms (sections 3.6.2 and 6.4). */
         NOOP(0),
         COMMAND(1),
         CONFIGURATION(2),
-        /**
-         * An entry that holds an internal command of the jgroups-raft library. It is stored only through that library's
-         * log interface.
-         */
+        /** An internal command of the jgroups-raft library, stored only through that library's log interface. */
         INTERNAL(3);
 
         private final int code;

@@ -6,7 +6,6 @@ import org.jspecify.annotations.Nullable;
 /** An input to the Raft core. A step without events only advances the clock. */
 public sealed interface RaftEvent {
 
-    /** A message was received from another member. */
     record MessageReceived(String from, RaftMessage message) implements RaftEvent {}
 
     /**
@@ -19,7 +18,6 @@ public sealed interface RaftEvent {
     @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
     record Proposal(long term, String from, long origin, long requestId, byte[] data) implements RaftEvent {}
 
-    /** A request to add or remove one voter. */
     record MembershipChange(String member, boolean add, Object token) implements RaftEvent {}
 
     /** A request for the index that a linearizable read must wait for (section 6.4). */
@@ -34,11 +32,6 @@ public sealed interface RaftEvent {
     /** The log has been persisted up to this index. */
     record LogPersisted(long index) implements RaftEvent {}
 
-    /**
-     * A snapshot has been persisted and can be sent to followers.
-     *
-     * @param size the snapshot size in bytes
-     * @param retainAfter entries after this index stay in the log for slightly lagging followers
-     */
+    /** A snapshot of {@code size} bytes was persisted. Entries after {@code retainAfter} stay in the log. */
     record SnapshotTaken(SnapshotMeta meta, long size, long retainAfter) implements RaftEvent {}
 }

@@ -16,11 +16,7 @@ public sealed interface RaftMessage {
     record VoteRequest(long term, boolean pre, boolean transfer, long lastIndex, long lastTerm)
             implements RaftMessage {}
 
-    /**
-     * The response to a {@link VoteRequest}.
-     *
-     * @param term the voter's term; for a granted pre-vote, the requested term
-     */
+    /** Answers a {@link VoteRequest} with the voter's term or, for a granted pre-vote, the requested term. */
     record VoteResponse(long term, boolean pre, boolean granted) implements RaftMessage {}
 
     /**
@@ -43,23 +39,12 @@ public sealed interface RaftMessage {
      */
     record AppendResponse(long term, long round, boolean success, long index, long hint) implements RaftMessage {}
 
-    /**
-     * Carries one chunk of a snapshot (InstallSnapshot, section 5.1).
-     *
-     * @param size the total snapshot size in bytes
-     * @param checksum the CRC32C of the entire snapshot, as written by the sender
-     * @param offset the position of this chunk in the snapshot
-     */
+    /** Carries one chunk of a snapshot (section 5.1). The size and CRC32C checksum describe the whole snapshot. */
     @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
     record SnapshotRequest(long term, long round, SnapshotMeta meta, long size, int checksum, long offset, byte[] data)
             implements RaftMessage {}
 
-    /**
-     * The response to any {@link SnapshotRequest} except the final one.
-     *
-     * @param index the snapshot index
-     * @param offset the offset of the next expected chunk
-     */
+    /** Acknowledges a snapshot chunk other than the last; {@code offset} is that of the next expected chunk. */
     record SnapshotResponse(long term, long round, long index, long offset) implements RaftMessage {}
 
     /**

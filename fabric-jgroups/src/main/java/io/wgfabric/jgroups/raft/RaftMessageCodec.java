@@ -111,11 +111,6 @@ public final class RaftMessageCodec {
         return out.array();
     }
 
-    /**
-     * Decodes a message.
-     *
-     * @throws RuntimeException if the bytes are malformed or the version is unsupported
-     */
     public static RaftMessage decode(ByteBuffer in) {
         int version = in.get();
         if (version != VERSION) {
@@ -156,14 +151,8 @@ public final class RaftMessageCodec {
         long index = in.getLong();
         long snapshotTerm = in.getLong();
         VoterConfiguration configuration = VoterConfiguration.decode(readBytes(in));
-        return new SnapshotRequest(
-                term,
-                round,
-                new SnapshotMeta(index, snapshotTerm, configuration),
-                in.getLong(),
-                in.getInt(),
-                in.getLong(),
-                readBytes(in));
+        SnapshotMeta meta = new SnapshotMeta(index, snapshotTerm, configuration);
+        return new SnapshotRequest(term, round, meta, in.getLong(), in.getInt(), in.getLong(), readBytes(in));
     }
 
     private static byte[] readBytes(ByteBuffer in) {

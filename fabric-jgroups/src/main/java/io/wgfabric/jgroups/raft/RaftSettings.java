@@ -25,7 +25,6 @@ public record RaftSettings(
         long maxUncommittedBytes,
         long maxSnapshotBytes) {
 
-    /** The minimum number of heartbeat intervals in an election timeout. */
     private static final int MIN_HEARTBEATS_PER_TIMEOUT = 3;
 
     public RaftSettings {
@@ -38,18 +37,12 @@ public record RaftSettings(
         }
     }
 
-    /**
-     * Returns the default settings: an election timeout that adapts between 300 ms and 2.4 s, heartbeats every 60 ms
-     * (100 ms when idle), and 512 KiB per message.
-     */
+    /** Returns settings with an election timeout that adapts between 300 ms and 2.4 s, and 60 ms heartbeats. */
     public static RaftSettings defaults() {
         return new RaftSettings(300, 3, 60, 4096, 512 << 10, 32, 64 << 20, 1 << 30);
     }
 
-    /**
-     * Returns the interval between heartbeats while the leader is idle. It is the maximum allowed, unless the timing is
-     * fixed.
-     */
+    /** Returns the heartbeat interval of an idle leader: the longest allowed, unless the timing is fixed. */
     long idleHeartbeatMillis() {
         return electionDoublings == 0 ? heartbeatMillis : electionMillis / MIN_HEARTBEATS_PER_TIMEOUT;
     }

@@ -24,10 +24,7 @@ final class ReadIndexHandler {
         this.core = core;
     }
 
-    /**
-     * Returns the sequence number of the current heartbeat round, which followers echo to confirm the leader. Every
-     * request from the leader carries it.
-     */
+    /** Returns the sequence number of the current heartbeat round, which followers echo to confirm the leader. */
     long round() {
         return round;
     }

@@ -12,29 +12,23 @@ import java.util.TreeSet;
  *
  * <p>Quorums are always computed from this set, never from a cached count or a JGroups view.
  */
-public final class VoterConfiguration {
-    /** The maximum number of voters in a configuration. */
+public record VoterConfiguration(SortedSet<String> voters) {
     public static final int MAX_VOTERS = 64;
 
     /** The empty configuration of a member that has not received one yet. */
     public static final VoterConfiguration NONE = new VoterConfiguration(new TreeSet<>());
 
     private static final int VERSION = 1;
-    private final SortedSet<String> voters;
 
-    private VoterConfiguration(SortedSet<String> voters) {
-        this.voters = Collections.unmodifiableSortedSet(voters);
-    }
-
-    public static VoterConfiguration of(Collection<String> voters) {
+    public VoterConfiguration {
         if (voters.size() > MAX_VOTERS) {
             throw new IllegalArgumentException("a configuration can have at most " + MAX_VOTERS + " voters");
         }
-        return new VoterConfiguration(new TreeSet<>(voters));
+        voters = Collections.unmodifiableSortedSet(new TreeSet<>(voters));
     }
 
-    public SortedSet<String> voters() {
-        return voters;
+    public static VoterConfiguration of(Collection<String> voters) {
+        return new VoterConfiguration(new TreeSet<>(voters));
     }
 
     public boolean contains(String id) {
@@ -73,10 +67,7 @@ public final class VoterConfiguration {
         return new VoterConfiguration(updated);
     }
 
-    /**
-     * Encodes the configuration: version (1 byte), count (1 byte), then a length (2 bytes) and a UTF-8 ID for each
-     * voter.
-     */
+    /** Encodes the version (1 byte), the count (1 byte), and each voter's length (2 bytes) and UTF-8 ID. */
     public byte[] encode() {
         int size = 2;
         for (String voter : voters) {
@@ -107,16 +98,6 @@ public final class VoterConfiguration {
             voters.add(new String(utf8, StandardCharsets.UTF_8));
         }
         return of(voters);
-    }
-
-    @Override
-    public boolean equals(Object other) {
-        return other instanceof VoterConfiguration that && voters.equals(that.voters);
-    }
-
-    @Override
-    public int hashCode() {
-        return voters.hashCode();
     }
 
     @Override

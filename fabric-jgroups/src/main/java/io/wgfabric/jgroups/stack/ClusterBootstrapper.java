@@ -5,28 +5,17 @@ import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.Executor;
 
-/** Bootstraps a new cluster and maintains the bootstrap ID, which tells apart clusters that have the same name. */
-final class ClusterBootstrapper {
+/** Bootstraps a new cluster and maintains its random ID, which tells apart clusters that have the same name. */
+record ClusterBootstrapper(String self, RaftConnectionManager connections, RaftStorage storage, Executor diskExecutor) {
     private static final System.Logger LOG = System.getLogger(ClusterBootstrapper.class.getName());
 
     /** How long a bootstrapping member waits for responses from members that may already have a cluster. */
     private static final long BOOTSTRAP_DISCOVERY_MILLIS = 3000;
-
-    private final String self;
-    private final RaftConnectionManager connections;
-    private final RaftStorage storage;
-    private final Executor diskExecutor;
-
-    ClusterBootstrapper(String self, RaftConnectionManager connections, RaftStorage storage, Executor diskExecutor) {
-        this.self = self;
-        this.connections = connections;
-        this.storage = storage;
-        this.diskExecutor = diskExecutor;
-    }
 
     /**
      * Bootstraps a new cluster unless another member already has one. In that case this member has lost its data or was
@@ -38,17 +27,13 @@ final class ClusterBootstrapper {
             wal.bootstrap(self);
         } else {
             LOG.log(
-                    System.Logger.Level.WARNING,
-                    "Member {0} is not bootstrapping a new cluster: other"
-                            + " members already have one; joining it instead",
+                    Level.WARNING,
+                    "Member {0} is joining the existing cluster instead of bootstrapping a new one",
                     self);
         }
     }
 
-    /**
-     * Generates a random bootstrap ID if there is none and this member is the only voter, which means that it has
-     * bootstrapped or restored the cluster.
-     */
+    /** Generates the cluster's random ID if there is none and this member, as the only voter, created the cluster. */
     void assignBootstrapId(WriteAheadLog wal, VoterConfiguration configuration) throws IOException {
         if (wal.bootstrapId() == 0 && configuration.equals(VoterConfiguration.of(List.of(self)))) {
             long bootstrapId = new SecureRandom().nextLong() | 1;
@@ -57,7 +42,7 @@ final class ClusterBootstrapper {
         }
     }
 
-    /** Adopts the bootstrap ID of a connected member if this member has none, and persists it in the background. */
+    /** Copies the cluster's random ID from a connected member if it is unknown, and persists it in the background. */
     void adoptBootstrapId() {
         if (connections.bootstrapId() == 0) {
             connections.connected().stream()

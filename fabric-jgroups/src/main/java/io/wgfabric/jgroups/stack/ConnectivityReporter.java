@@ -3,7 +3,7 @@ package io.wgfabric.jgroups.stack;
 import io.wgfabric.jgroups.net.RaftConnectionManager;
 import io.wgfabric.jgroups.raft.RaftEvent;
 
-/** Reports the connected members to the core. A report must not be lost, so it is retried if the mailbox is full. */
+/** Tells the Raft core which members are connected, retrying if its event queue is full. */
 final class ConnectivityReporter {
     private final RaftMailbox mailbox;
     private final RaftConnectionManager connections;

@@ -1,6 +1,7 @@
 package io.wgfabric.jgroups.stack;
 
 import io.wgfabric.core.log.RaftMemberStatus;
+import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -89,9 +90,8 @@ public final class FabricRaftProtocol extends RAFT {
         view = newView;
         if (duplicatesInView(newView)) {
             LOG.log(
-                    System.Logger.Level.WARNING,
-                    "Duplicate member ID in JGroups view {0}; either a member"
-                            + " has just restarted or two members share an ID",
+                    Level.WARNING,
+                    "Duplicate member ID in JGroups view {0}: a member just restarted, or two share an ID",
                     newView);
         }
     }
@@ -117,10 +117,7 @@ public final class FabricRaftProtocol extends RAFT {
         return this;
     }
 
-    /**
-     * Notifies jgroups-raft role listeners if the role has changed; candidates are reported as followers. Must not be
-     * called concurrently.
-     */
+    /** Notifies role listeners of a changed role, reporting candidates as followers. Not thread-safe. */
     void publishRoleChange() {
         Role currentRole = switch (backend.status().role()) {
             case LEADER -> Role.Leader;
@@ -193,7 +190,6 @@ public final class FabricRaftProtocol extends RAFT {
         throw new UnsupportedOperationException("direct access to log entries is not supported");
     }
 
-    /** Always throws, like {@link #logEntries}. */
     @Override
     public long logSizeInBytes() {
         throw new UnsupportedOperationException("reading the log size in bytes is not supported");
@@ -228,10 +224,7 @@ public final class FabricRaftProtocol extends RAFT {
         return setAsync(buffer, offset, length, options);
     }
 
-    /**
-     * Performs a read by appending it to the Raft log like a write. The read path of jgroups-raft does not wait for a
-     * quorum.
-     */
+    /** Performs a read by appending it to the Raft log, because jgroups-raft's read path skips the quorum check. */
     @Override
     public CompletableFuture<byte[]> getAsync(byte[] buffer, int offset, int length, @Nullable Options options) {
         return setAsync(buffer, offset, length, options);

@@ -32,10 +32,7 @@ final class JGroupsMessageFilter {
             (short) 82, // UNICAST3
             (short) 94); // VERIFY_SUSPECT2
 
-    /**
-     * The JGroups magic number (class ID) of a list of missing sequence numbers, an allowed payload. Digests of
-     * received sequence numbers are the other allowed object payload.
-     */
+    /** The JGroups class ID of a list of missing sequence numbers, which is an allowed object payload. */
     private static final short SEQNO_LIST = 15;
 
     private static final Set<Short> DIGESTS = Set.of((short) 9, (short) 10);
@@ -47,11 +44,7 @@ final class JGroupsMessageFilter {
 
     private JGroupsMessageFilter() {}
 
-    /**
-     * Returns whether a message is allowed.
-     *
-     * @param message the raw bytes, as passed to {@link TP#receive(org.jgroups.Address, byte[], int, int)}
-     */
+    /** Returns whether a serialized JGroups message contains only allowlisted types, headers and payloads. */
     static boolean isAllowed(byte[] message) {
         try {
             ByteArrayDataInputStream in =
@@ -89,7 +82,6 @@ final class JGroupsMessageFilter {
         }
     }
 
-    /** Returns whether the next object has one of the allowed magic numbers. */
     private static boolean isAllowedObject(ByteArrayDataInputStream in) throws IOException {
         if (in.readByte() != 1) {
             return false;

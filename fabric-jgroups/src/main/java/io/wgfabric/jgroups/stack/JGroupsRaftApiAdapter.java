@@ -5,17 +5,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** Implements the operations of the jgroups-raft {@code RAFT} API by delegating to a {@link RaftNode}. */
-final class JGroupsRaftApiAdapter implements FabricRaftProtocol.Backend {
+record JGroupsRaftApiAdapter(RaftNode node, RaftEngine engine) implements FabricRaftProtocol.Backend {
     private static final byte[] EMPTY_RESULT = {};
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
-
-    private final RaftNode node;
-    private final RaftEngine engine;
-
-    JGroupsRaftApiAdapter(RaftNode node, RaftEngine engine) {
-        this.node = node;
-        this.engine = engine;
-    }
 
     @Override
     public RaftMemberStatus status() {
@@ -39,7 +31,7 @@ final class JGroupsRaftApiAdapter implements FabricRaftProtocol.Backend {
         return node.append(command, CALL_TIMEOUT).thenApply(JGroupsRaftApiAdapter::unwrapNull);
     }
 
-    /** Converts the sentinel array back to the null that the state machine returned. */
+    /** Converts the placeholder for a null state machine result back to null. */
     @SuppressWarnings({"ReferenceEquality", "NullAway"})
     private static byte[] unwrapNull(byte[] result) {
         return result == JGroupsStateMachineAdapter.NULL_RESULT ? null : result;

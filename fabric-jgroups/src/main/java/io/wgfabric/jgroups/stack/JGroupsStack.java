@@ -12,7 +12,6 @@ import org.jgroups.protocols.VERIFY_SUSPECT2;
 import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.protocols.pbcast.NAKACK2;
 import org.jgroups.protocols.pbcast.STABLE;
-import org.jgroups.stack.Protocol;
 
 /**
  * Builds the JGroups protocol stack for users of the channel and of the jgroups-raft {@code RAFT} API. The stack runs
@@ -22,11 +21,6 @@ import org.jgroups.stack.Protocol;
 final class JGroupsStack {
     private JGroupsStack() {}
 
-    /**
-     * Creates an unconnected channel.
-     *
-     * @param connected supplies the IDs of the currently reachable members
-     */
     static JChannel createChannel(
             String self, JGroupsTransport transport, Supplier<Set<String>> connected, FabricRaftProtocol raft)
             throws Exception {
@@ -39,19 +33,12 @@ final class JGroupsStack {
                 new NAKACK2().useMcastXmit(false),
                 new UNICAST3(),
                 new STABLE(),
-                gms(),
+                new GMS().setJoinTimeout(500).printLocalAddress(false),
                 new UFC(),
                 new MFC(),
                 raft);
         channel.name(self);
         channel.setDiscardOwnMessages(true);
         return channel;
-    }
-
-    private static Protocol gms() {
-        GMS gms = new GMS();
-        gms.setJoinTimeout(500);
-        gms.printLocalAddress(false);
-        return gms;
     }
 }

@@ -12,17 +12,11 @@ import org.jgroups.raft.StateMachine;
  * Adapts a jgroups-raft state machine to a {@link Replica}. An exception from the state machine halts the member;
  * upstream jgroups-raft reports it and continues, which lets the replica diverge permanently.
  */
-public final class JGroupsStateMachineAdapter implements Replica {
+public record JGroupsStateMachineAdapter(StateMachine machine) implements Replica {
     private static final System.Logger LOG = System.getLogger(JGroupsStateMachineAdapter.class.getName());
 
     /** The sentinel for a null result, which the log cannot carry. */
     static final byte[] NULL_RESULT = {};
-
-    private final StateMachine machine;
-
-    public JGroupsStateMachineAdapter(StateMachine machine) {
-        this.machine = machine;
-    }
 
     @Override
     public byte[] apply(long index, byte[] command) {
@@ -57,9 +51,7 @@ public final class JGroupsStateMachineAdapter implements Replica {
 
     @Override
     public void onHalt(Throwable cause) {
-        LOG.log(
-                System.Logger.Level.ERROR,
-                "Member halted; no more commands will be applied to {0}",
-                machine.getClass().getName());
+        String type = machine.getClass().getName();
+        LOG.log(System.Logger.Level.ERROR, "Member halted; no more commands will be applied to {0}", type);
     }
 }

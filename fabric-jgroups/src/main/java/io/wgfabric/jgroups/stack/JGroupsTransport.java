@@ -67,7 +67,6 @@ public final class JGroupsTransport extends TP {
         setBindPort(1); // no port is opened, but discovery warns about port 0
     }
 
-    /** Validates a JGroups message from a member and queues it for processing. */
     void onPeerMessage(String from, byte[] payload) {
         if (payload.length > MAX_MESSAGE_BYTES) {
             authorizer.recordRejection(from, "JGroups message is too large (" + payload.length + " bytes)");

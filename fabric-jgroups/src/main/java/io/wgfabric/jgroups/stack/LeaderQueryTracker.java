@@ -37,11 +37,7 @@ final class LeaderQueryTracker {
     private volatile @Nullable String leader;
     private volatile long appliedIndex;
 
-    /**
-     * Creates the tracker.
-     *
-     * @param initialId the value after which request IDs start; must differ for every incarnation
-     */
+    /** Creates a tracker whose request IDs follow {@code initialId}, which must differ after every restart. */
     LeaderQueryTracker(
             String self,
             long initialId,
@@ -59,11 +55,7 @@ final class LeaderQueryTracker {
         this.nanoClock = nanoClock;
     }
 
-    /**
-     * Registers a query and sends it to the leader.
-     *
-     * @throws ReplicatedLogException if too many queries are pending
-     */
+    /** Sends a query to the leader, or throws {@link ReplicatedLogException} if too many are pending. */
     PendingLeaderQuery submit(PendingLeaderQuery.Kind kind, String member, Duration timeout) {
         if (pending.size() >= maxPending) {
             throw new ReplicatedLogException(
@@ -124,7 +116,6 @@ final class LeaderQueryTracker {
         }
     }
 
-    /** Handles the leader's response to a query. */
     void handleResponse(RaftFrame.QueryResponse response) {
         PendingLeaderQuery query = pending.get(response.requestId());
         if (query == null) {
@@ -181,12 +172,9 @@ final class LeaderQueryTracker {
         String failure = query.kind == PendingLeaderQuery.Kind.READ
                 ? "read was not confirmed by a quorum"
                 : "membership change did not complete";
-        fail(
-                query,
-                new ReplicatedLogException(
-                        query.hasNoEffect() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN,
-                        failure + " within the timeout"
-                                + (lastRejection == null ? "" : "; last rejection: " + lastRejection)));
+        String message =
+                failure + " within the timeout" + (lastRejection == null ? "" : "; last rejection: " + lastRejection);
+        fail(query, new ReplicatedLogException(query.hasNoEffect() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN, message));
     }
 
     /** Fails the pending reads, and the membership changes that were never sent to a leader. */
@@ -198,7 +186,6 @@ final class LeaderQueryTracker {
         }
     }
 
-    /** Fails all pending queries. */
     void stop(Supplier<ReplicatedLogException> cause) {
         pending.values().forEach(query -> fail(query, cause.get()));
     }

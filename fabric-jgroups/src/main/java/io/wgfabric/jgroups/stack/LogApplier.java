@@ -28,10 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogApplier implements Runnable {
     private static final System.Logger LOG = System.getLogger(LogApplier.class.getName());
-    /**
-     * The factor by which the log may exceed the snapshot thresholds while a snapshot is being sent. Up to that point,
-     * a new snapshot is deferred.
-     */
+    /** The factor by which the log may exceed the snapshot thresholds while an older snapshot is being sent. */
     private static final int MAX_DEFERRAL_FACTOR = 4;
 
     /** The maximum size of entries queued for applying. Only entries already in flight can exceed it. */
@@ -57,17 +54,11 @@ public final class LogApplier implements Runnable {
     private long entriesSinceSnapshot;
     private long bytesSinceSnapshot;
     private boolean writingSnapshot;
-    /** The number of consecutive failed snapshot writes. */
     private int failures;
 
     private long retryAt;
 
-    /**
-     * Creates an applier.
-     *
-     * @param nanoClock a monotonic clock
-     * @param onFatalError called with an error that leaves the replica in an unknown state
-     */
+    /** Creates an applier that calls {@code onFatalError} if an error leaves the replica in an unknown state. */
     public LogApplier(
             Replica replica,
             RaftProposalTracker proposals,
@@ -140,7 +131,6 @@ public final class LogApplier implements Runnable {
         });
     }
 
-    /** Returns whether the apply backlog is too large to accept more entries. */
     boolean isBacklogged() {
         return backlogBytes.get() > MAX_BACKLOG_BYTES;
     }
@@ -192,10 +182,8 @@ public final class LogApplier implements Runnable {
         if (entry.kind() == RaftEntry.Kind.COMMAND) {
             byte[] result = replica.apply(entry.index(), entry.data());
             appliedIndex = entry.index();
-            proposals.onApplied(
-                    entry,
-                    Objects.requireNonNull(
-                            result, "the state machine returned null instead of a result for a committed command"));
+            Objects.requireNonNull(result, "the state machine returned null for a committed command");
+            proposals.onApplied(entry, result);
         } else if (entry.kind() == RaftEntry.Kind.CONFIGURATION) {
             configuration = VoterConfiguration.decode(entry.data());
         }
@@ -259,10 +247,7 @@ public final class LogApplier implements Runnable {
         failures = 0;
     }
 
-    /**
-     * Schedules another attempt after a snapshot could not be written. The failure is not fatal, because the log still
-     * contains everything in the snapshot.
-     */
+    /** Schedules a retry of a failed snapshot write. The failure is not fatal, because the log has the same data. */
     private void onSnapshotFailed(IOException cause) {
         writingSnapshot = false;
         failures++;

@@ -3,9 +3,7 @@ package io.wgfabric.jgroups.stack;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A linearizable read or membership change that is resent to the Raft leader until it responds. Queries are idempotent.
- */
+/** An idempotent linearizable read or membership change that is resent to the Raft leader until it responds. */
 public final class PendingLeaderQuery {
 
     /** The type of a query. The codes are part of the wire format and must not change. */
@@ -31,7 +29,6 @@ public final class PendingLeaderQuery {
     final long deadlineNanos;
     final CompletableFuture<Void> future = new CompletableFuture<>();
 
-    /** The time of the next attempt. */
     volatile long nextAttemptNanos;
     /** The log index that must be applied locally before the query completes, or -1 until the leader responds. */
     volatile long index = -1;
@@ -48,10 +45,7 @@ public final class PendingLeaderQuery {
         this.deadlineNanos = deadlineNanos;
     }
 
-    /**
-     * Returns whether this query cannot change the cluster, because it is a read or was never sent. This is always true
-     * for a read.
-     */
+    /** Returns whether this query cannot have changed the cluster, because it is a read or was never sent. */
     boolean hasNoEffect() {
         return kind == Kind.READ || !sent;
     }

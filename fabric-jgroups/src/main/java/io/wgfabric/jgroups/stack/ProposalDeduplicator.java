@@ -9,22 +9,17 @@ import java.util.Map;
  * lost. Thread-safe.
  */
 final class ProposalDeduplicator {
-    /**
-     * The number of commands to remember. It exceeds what a member can have in flight, so an evicted command is no
-     * longer pending.
-     */
+    /** The number of forwarded commands to remember, which exceeds what a member can have in flight. */
     static final int CAPACITY = 1 << 16;
 
     /** Identifies a command across all its attempts. */
     private record ProposalKey(long origin, long requestId) {}
 
-    /** The latest attempt received for a command. */
     private static final class LatestAttempt {
         long attemptId;
         boolean rejected;
     }
 
-    /** The action to take for a forwarded command. */
     enum Decision {
         PROPOSE,
         REJECT_AGAIN,

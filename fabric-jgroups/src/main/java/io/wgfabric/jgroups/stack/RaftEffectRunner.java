@@ -13,23 +13,18 @@ import java.util.List;
  * Performs the disk writes and message sends that the Raft core requests, syncing before it acknowledges. No further
  * effects may be executed after an exception. Not thread-safe.
  */
-public final class RaftEffectRunner {
+public record RaftEffectRunner(WriteAheadLog wal, int chunkBytes, Callbacks callbacks) {
 
     /** Receives the Raft core's outputs other than disk writes, such as messages and committed entries. */
     public interface Callbacks {
         /** Sends a message; delivery is not guaranteed. */
         void send(String to, RaftMessage message);
 
-        /** Replaces the applied state with a snapshot. */
         void install(SnapshotMeta meta, byte[] state);
 
-        /**
-         * Called when the core's role, term, leader, commit index or configuration may have changed, before committed
-         * entries and results are delivered.
-         */
+        /** Called when the Raft core's state may have changed, before entries and results are delivered. */
         void onStateChanged();
 
-        /** Receives committed entries, which must be applied in order. */
         void onCommitted(List<RaftEntry> entries);
 
         void onProposalRejected(RaftEffects.RejectedProposal rejected);
@@ -37,27 +32,7 @@ public final class RaftEffectRunner {
         void onQueryResult(RaftEffects.QueryResult result);
     }
 
-    private final WriteAheadLog wal;
-    private final int chunkBytes;
-    private final Callbacks callbacks;
-
-    /**
-     * Creates a runner.
-     *
-     * @param chunkBytes the maximum size of a snapshot chunk
-     */
-    public RaftEffectRunner(WriteAheadLog wal, int chunkBytes, Callbacks callbacks) {
-        this.wal = wal;
-        this.chunkBytes = chunkBytes;
-        this.callbacks = callbacks;
-    }
-
-    /**
-     * Executes all effects of a step, in the order specified by {@link RaftEffects}.
-     *
-     * @param commitIndex the core's commit index
-     * @return the last index written, which must be reported to the core, or 0 if no entries were written
-     */
+    /** Executes a Raft step's effects in order, and returns the last log index written, or 0 if none was. */
     public long execute(RaftEffects effects, long commitIndex) throws IOException {
         RaftEffects.SnapshotInstall install = effects.install();
         if (install != null) {

@@ -169,7 +169,6 @@ final class RaftEngine {
         }
     }
 
-    /** Asks both threads to stop, without waiting for them. */
     void stop() {
         RaftLoop raftLoop = loop;
         if (raftLoop != null) {

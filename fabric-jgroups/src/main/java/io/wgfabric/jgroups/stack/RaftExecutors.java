@@ -41,7 +41,6 @@ final class RaftExecutors {
         return task -> newThread(purpose, task);
     }
 
-    /** Returns a new, unstarted daemon thread. */
     Thread newThread(String purpose, Runnable task) {
         Thread thread = new Thread(task, "fabric-" + purpose + "-" + self);
         thread.setDaemon(true);
@@ -61,10 +60,7 @@ final class RaftExecutors {
         }
     }
 
-    /**
-     * Runs a task periodically until it returns false; {@link #scheduleTick} restarts it. An idle member therefore has
-     * no timer running.
-     */
+    /** Runs a task periodically until it returns false; {@link #scheduleTick} restarts it. */
     void startTicking(long millis, BooleanSupplier onTick) {
         tickMillis = millis;
         tick = () -> {
@@ -78,7 +74,6 @@ final class RaftExecutors {
         scheduleTick();
     }
 
-    /** Schedules the periodic task unless it is already scheduled. */
     void scheduleTick() {
         Runnable task = tick;
         if (task != null && !tickScheduled.get() && tickScheduled.compareAndSet(false, true)) {
@@ -90,7 +85,6 @@ final class RaftExecutors {
         }
     }
 
-    /** Runs a task and logs any exception instead of propagating it. */
     void runSafely(Runnable task) {
         try {
             task.run();

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface RaftFrame {
 
-    /** Wraps a message of the consensus core. */
     record ConsensusMessage(RaftMessage message) implements RaftFrame {}
 
     /** A command forwarded to the leader of a specific term. */
@@ -44,11 +43,8 @@ public sealed interface RaftFrame {
         } else if (frame instanceof ProposalRejection f) {
             return bytes(3, new byte[0], f.term(), f.requestId());
         } else if (frame instanceof QueryRequest f) {
-            return bytes(
-                    4,
-                    f.member().getBytes(StandardCharsets.UTF_8),
-                    f.requestId(),
-                    f.kind().code());
+            byte[] member = f.member().getBytes(StandardCharsets.UTF_8);
+            return bytes(4, member, f.requestId(), f.kind().code());
         } else if (frame instanceof QueryResponse f) {
             RejectReason rejectReason = f.rejectReason();
             return bytes(5, new byte[0], f.requestId(), rejectReason == null ? 0 : rejectReason.code(), f.index());
@@ -68,11 +64,6 @@ public sealed interface RaftFrame {
         return bytes;
     }
 
-    /**
-     * Decodes a frame.
-     *
-     * @throws RuntimeException if the bytes are malformed or the version is unsupported
-     */
     static RaftFrame decode(byte[] bytes, int offset, int length) {
         ByteBuffer in = ByteBuffer.wrap(bytes, offset, length);
         int version = in.get();

@@ -10,6 +10,7 @@ import io.wgfabric.jgroups.raft.SnapshotMeta;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -26,10 +27,7 @@ final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
     /** The snapshot chunk size, small enough for heartbeats to interleave with chunks on a slow link. */
     private static final int CHUNK_BYTES = 1 << 18;
 
-    /**
-     * An immutable copy of the core's state for other threads. It is published before the entries that it commits are
-     * applied.
-     */
+    /** An immutable copy of the Raft core's state for other threads, published before entries are applied. */
     record PublishedState(
             RaftCore.Role role,
             @Nullable String leader,
@@ -204,9 +202,7 @@ final class RaftLoop implements Runnable, RaftEffectRunner.Callbacks {
         }
         if (current.hasStatusChange(previous)) {
             LOG.log(
-                    Objects.equals(current.leader(), previous.leader())
-                            ? System.Logger.Level.DEBUG
-                            : System.Logger.Level.INFO,
+                    Objects.equals(current.leader(), previous.leader()) ? Level.DEBUG : Level.INFO,
                     "Member {0} is {1} in term {2}; leader: {3}, voters: {4}",
                     self,
                     current.role(),

@@ -31,7 +31,6 @@ public final class RaftMailbox {
         reservedCapacity = capacity / 2;
     }
 
-    /** Sets the condition under which proposals and entries are rejected. */
     void setBackpressure(BooleanSupplier condition) {
         backpressure = condition;
     }
@@ -51,7 +50,6 @@ public final class RaftMailbox {
                 && !request.entries().isEmpty();
     }
 
-    /** Adds an event, waiting for space if necessary. */
     void put(RaftEvent event) throws InterruptedException {
         queue.put(event);
     }

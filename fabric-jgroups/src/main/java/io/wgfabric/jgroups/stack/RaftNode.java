@@ -33,10 +33,7 @@ public final class RaftNode implements RaftConnectionManager.Listener {
     private static final System.Logger LOG = System.getLogger(RaftNode.class.getName());
     private static final long TIMER_MILLIS = 10;
 
-    /**
-     * How long to wait for connections to other members before joining the JGroups channel. The wait prevents this
-     * member from starting in a JGroups view of its own.
-     */
+    /** How long to wait for other members before joining the JGroups channel, to avoid a single-member view. */
     private static final long VIEW_DISCOVERY_MILLIS = 500;
 
     private final String group;
@@ -60,11 +57,6 @@ public final class RaftNode implements RaftConnectionManager.Listener {
     private boolean started;
     private boolean closed;
 
-    /**
-     * Creates a node without starting it.
-     *
-     * @param memberFilter tests which member IDs may send to this member; called for every message
-     */
     public RaftNode(
             String cluster,
             long epoch,
@@ -108,25 +100,19 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         executors.addListener(raft::publishRoleChange);
     }
 
-    /** Returns the number of connections and messages rejected as unauthorized. */
     public long rejectionCount() {
         return authorizer.rejectionCount();
     }
 
-    /**
-     * Returns the JGroups channel, creating it on the first call. {@link #start} connects it, and only this node may
-     * connect or close it.
-     */
+    /** Returns the JGroups channel, creating it on the first call. Only this class may connect or close it. */
     public synchronized JChannel channel() {
         JChannel result = channel;
         if (result == null) {
             try {
                 result = JGroupsStack.createChannel(self, transport, connections::connected, raft);
             } catch (Exception e) {
-                throw new ReplicatedLogException(
-                        Outcome.NOT_APPLIED,
-                        "member " + self + " cannot create its JGroups channel: " + e.getMessage(),
-                        e);
+                String message = "member " + self + " cannot create its JGroups channel: " + e.getMessage();
+                throw new ReplicatedLogException(Outcome.NOT_APPLIED, message, e);
             }
             channel = result;
         }
@@ -224,12 +210,10 @@ public final class RaftNode implements RaftConnectionManager.Listener {
         return request;
     }
 
-    /** Sets the meter that records disk latencies. May be called before or after startup. */
     public void setMeter(LogMetricsListener newMeter) {
         storage.setMeter(newMeter);
     }
 
-    /** Returns the size of the latest snapshot, or 0 if there is none. */
     public long snapshotBytes() {
         return storage.snapshotBytes();
     }

@@ -31,15 +31,9 @@ import org.jspecify.annotations.Nullable;
  * until they time out, whereas reads fail earlier.
  */
 public final class RaftProposalTracker {
-    /**
-     * The number of low bits in a proposal's attempt ID that hold the retry counter. The counter prevents a late
-     * rejection from matching a newer attempt.
-     */
+    /** The low bits of an attempt ID that count retries, so that a late rejection cannot match a newer attempt. */
     private static final int ATTEMPT_BITS = 12;
-    /**
-     * The number of bits by which this process's unique ID is shifted right to get the first request ID. It leaves room
-     * for the attempt bits and for 2<sup>51</sup> requests.
-     */
+    /** The right shift that derives the first request ID from the process's random ID, leaving room to count. */
     private static final int INITIAL_ID_SHIFT = 24;
 
     private static final long LAST_ATTEMPT = (1L << ATTEMPT_BITS) - 1;
@@ -50,15 +44,11 @@ public final class RaftProposalTracker {
      */
     static final long NO_LEADER_TIMEOUT_NANOS = 3_000_000_000L;
 
-    /**
-     * The interval after which a command is resent. It exceeds the time that a busy leader needs to commit and respond.
-     */
+    /** The delay before a forwarded command is resent. It exceeds the time that a busy leader needs to commit. */
     static final long RESEND_NANOS = 1_000_000_000L;
 
-    /** The maximum total size of pending commands. */
     private static final long MAX_PENDING_BYTES = 64L << 20;
 
-    /** A proposed command that has not been applied yet. */
     private static final class PendingProposal {
         final byte[] command;
         final long deadlineNanos;
@@ -101,15 +91,7 @@ public final class RaftProposalTracker {
 
     private volatile @Nullable Throwable stopCause;
 
-    /**
-     * Creates the tracker.
-     *
-     * @param origin the incarnation, unique to each start of each member
-     * @param maxPending the maximum number of pending commands
-     * @param callbackExecutor runs callers' callbacks
-     * @param nanoClock the monotonic clock for deadlines
-     * @param noLeaderMessage supplies a one-line description of the unreachable voters
-     */
+    /** Creates a tracker; {@code origin} is a random ID that is unique to each start of each member. */
     public RaftProposalTracker(
             String self,
             long origin,
@@ -169,18 +151,13 @@ public final class RaftProposalTracker {
             if (leader == null || proposal.sentTerm != 0 || (proposal.attemptId & LAST_ATTEMPT) == LAST_ATTEMPT) {
                 return;
             }
-            boolean sent;
             proposal.sentTerm = current.term();
             proposal.attemptId = proposal.attemptId == 0 ? requestId << ATTEMPT_BITS : proposal.attemptId + 1;
             proposal.sentNanos = nanoClock.getAsLong();
-            if (leader.equals(self)) {
-                sent = mailbox.offer(
-                        new RaftEvent.Proposal(current.term(), self, origin, proposal.attemptId, proposal.command));
-            } else {
-                sent = network.send(
-                        leader,
-                        new RaftFrame.ForwardedProposal(current.term(), origin, proposal.attemptId, proposal.command));
-            }
+            long term = current.term();
+            boolean sent = leader.equals(self)
+                    ? mailbox.offer(new RaftEvent.Proposal(term, self, origin, proposal.attemptId, proposal.command))
+                    : forward(leader, proposal);
             if (!sent) {
                 proposal.sentTerm = 0;
             }
@@ -196,12 +173,15 @@ public final class RaftProposalTracker {
                     && proposal.sentTerm == current.term()
                     && now - proposal.sentNanos >= RESEND_NANOS) {
                 proposal.sentNanos = now;
-                network.send(
-                        leader,
-                        new RaftFrame.ForwardedProposal(
-                                proposal.sentTerm, origin, proposal.attemptId, proposal.command));
+                forward(leader, proposal);
             }
         }
+    }
+
+    private boolean forward(String leader, PendingProposal proposal) {
+        return network.send(
+                leader,
+                new RaftFrame.ForwardedProposal(proposal.sentTerm, origin, proposal.attemptId, proposal.command));
     }
 
     /** Extracts a proposal's request ID from the ID of one attempt to send it. */
@@ -228,7 +208,6 @@ public final class RaftProposalTracker {
         return query.future;
     }
 
-    /** Handles a proposal or query frame from another member. */
     public void handleFrame(String from, RaftFrame frame) {
         if (frame instanceof RaftFrame.ForwardedProposal forwarded) {
             handleForwarded(from, forwarded);
@@ -253,7 +232,6 @@ public final class RaftProposalTracker {
         }
     }
 
-    /** Handles a proposal that the core rejected. */
     public void onRejected(RaftEffects.RejectedProposal rejected) {
         RaftEvent.Proposal event = rejected.proposal();
         if (event.from().equals(self)) {
@@ -279,7 +257,6 @@ public final class RaftProposalTracker {
         }
     }
 
-    /** Forwards the core's result for a read or membership change. */
     public void onQueryResult(RaftEffects.QueryResult result) {
         queries.onResult(result);
     }
@@ -314,10 +291,7 @@ public final class RaftProposalTracker {
         queries.onAppliedUpTo(index);
     }
 
-    /**
-     * Fails the pending commands that a snapshot received from the leader may already include. Its entries are not
-     * applied individually, so their outcome is unknown.
-     */
+    /** Fails the pending commands that a snapshot from the leader may include, because their result is unknown. */
     void onSnapshotInstalled(SnapshotMeta meta) {
         pending.forEach((requestId, proposal) -> {
             boolean outcomeUnknown;
@@ -325,12 +299,9 @@ public final class RaftProposalTracker {
                 outcomeUnknown = proposal.sentTerm != 0 && proposal.sentTerm <= meta.term();
             }
             if (outcomeUnknown && remove(requestId) != null) {
-                fail(
-                        proposal.future,
-                        new ReplicatedLogException(
-                                Outcome.UNKNOWN,
-                                "cannot tell whether the command was committed, because this member"
-                                        + " caught up from a snapshot; retry with the same request ID"));
+                String message = "cannot tell whether the command was committed, because this member"
+                        + " caught up from a snapshot; retry with the same request ID";
+                fail(proposal.future, new ReplicatedLogException(Outcome.UNKNOWN, message));
             }
         });
         onAppliedUpTo(meta.index());
@@ -396,12 +367,10 @@ public final class RaftProposalTracker {
             proposal.sentTerm = Long.MAX_VALUE; // prevents any resend
         }
         if (remove(requestId) != null) {
-            fail(
-                    proposal.future,
-                    sent
-                            ? new ReplicatedLogException(Outcome.UNKNOWN, "commit was not confirmed within the timeout")
-                            : new ReplicatedLogException(
-                                    Outcome.NOT_APPLIED, "no leader accepted the command within the timeout"));
+            String message = sent
+                    ? "commit was not confirmed within the timeout"
+                    : "no leader accepted the command within the timeout";
+            fail(proposal.future, new ReplicatedLogException(sent ? Outcome.UNKNOWN : Outcome.NOT_APPLIED, message));
         }
     }
 

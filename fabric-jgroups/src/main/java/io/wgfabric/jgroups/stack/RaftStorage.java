@@ -30,7 +30,6 @@ final class RaftStorage {
         return storage;
     }
 
-    /** Returns the log, or null if it is not open. */
     @Nullable WriteAheadLog current() {
         return wal;
     }

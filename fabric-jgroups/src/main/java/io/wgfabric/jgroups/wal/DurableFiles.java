@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /** Utilities for crash-safe files: atomic replacement and checksums. */
@@ -12,9 +13,7 @@ final class DurableFiles {
 
     private DurableFiles() {}
 
-    /**
-     * Replaces a file atomically: writes a temporary file, syncs it, renames it and syncs the directory, in that order.
-     */
+    /** Replaces a file atomically: writes and syncs a temporary file, renames it, and syncs the directory. */
     static void replace(RaftDisk disk, String target, ByteBuffer... content) throws IOException {
         String temporary = target + TEMP_SUFFIX;
         if (disk.exists(temporary)) {
@@ -39,16 +38,11 @@ final class DurableFiles {
 
     /** Returns the sorted names of the files with this suffix. */
     static List<String> list(RaftDisk disk, String suffix) throws IOException {
-        List<String> names = new ArrayList<>();
-        for (String name : disk.list()) {
-            if (name.endsWith(suffix)) {
-                names.add(name);
-            }
-        }
-        return names;
+        return disk.list().stream()
+                .filter(name -> name.endsWith(suffix))
+                .collect(Collectors.toCollection(ArrayList::new));
     }
 
-    /** Returns the CRC32C of a range of the buffer, without changing its position. */
     static int crc(ByteBuffer bytes, int offset, int length) {
         CRC32C crc = new CRC32C();
         crc.update(bytes.duplicate().clear().position(offset).limit(offset + length));

@@ -1,5 +1,8 @@
 package io.wgfabric.jgroups.wal;
 
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -8,7 +11,6 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +25,6 @@ final class FileSystemDisk implements RaftDisk {
         this.lock = lock;
     }
 
-    /** Opens and locks the directory, creating it if necessary. */
     static FileSystemDisk open(Path directory) throws IOException {
         Files.createDirectories(directory);
         FileChannel channel =
@@ -129,11 +130,7 @@ final class FileSystemDisk implements RaftDisk {
 
     @Override
     public void rename(String from, String to) throws IOException {
-        Files.move(
-                directory.resolve(from),
-                directory.resolve(to),
-                StandardCopyOption.ATOMIC_MOVE,
-                StandardCopyOption.REPLACE_EXISTING);
+        Files.move(directory.resolve(from), directory.resolve(to), ATOMIC_MOVE, REPLACE_EXISTING);
     }
 
     @Override

@@ -29,11 +29,7 @@ final class HardStateFile {
         this.owner = owner;
     }
 
-    /**
-     * Reads the file, or creates it if it does not exist.
-     *
-     * @param owner identifies the owner of the data, such as cluster and member ID; must match on every open
-     */
+    /** Reads or creates the file. The owner (cluster and member ID) must match the one stored in it. */
     static HardStateFile open(RaftDisk disk, String file, String owner) throws IOException {
         HardStateFile hardState = new HardStateFile(disk, file, owner);
         if (disk.exists(file)) {

@@ -29,10 +29,7 @@ final class LogSegmentFormat {
     /** The non-zero byte that terminates every frame, so that a complete frame never ends in zeros. */
     private static final byte END = 0x7f;
 
-    /**
-     * The size of a sync marker, an empty frame that shows that all earlier data was synced. It is smaller than any
-     * frame that contains a record.
-     */
+    /** The size of the empty frame that marks all earlier data as synced. Any other frame is larger. */
     static final int SYNC_MARKER_BYTES = HEADER_BYTES + 1;
 
     private static final int ENTRY_HEADER_BYTES = 1 + 8 + 8 + 1 + 8 + 8 + 4;
@@ -48,11 +45,7 @@ final class LogSegmentFormat {
 
         void truncate(long from);
 
-        /**
-         * Receives a segment's first record, which holds the index and term that precede its entries.
-         *
-         * @param reset whether all earlier segments are discarded
-         */
+        /** Receives the index and term that precede a segment's entries; {@code reset} discards earlier segments. */
         void base(long index, long term, boolean reset);
     }
 
@@ -182,9 +175,7 @@ final class LogSegmentFormat {
                     }
                     visitor.base(in.getLong(), in.getLong(), in.get() == 1);
                 }
-                case END -> {
-                    // end of frame
-                }
+                case END -> {}
                 default -> throw new CorruptDataException("unknown log record type " + type);
             }
         }

@@ -38,7 +38,6 @@ public interface RaftDisk extends Closeable {
 
     long size(String name) throws IOException;
 
-    /** Returns the usable free space in bytes. */
     long freeBytes() throws IOException;
 
     byte[] read(String name) throws IOException;
@@ -46,7 +45,6 @@ public interface RaftDisk extends Closeable {
     /** Reads from a position until the buffer is full or the file ends. */
     void read(String name, long position, ByteBuffer buffer) throws IOException;
 
-    /** Creates a file, which must not already exist. */
     File create(String name) throws IOException;
 
     /** Opens an existing file for writing at this position. */

@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class SegmentedLog implements Closeable {
     static final String SUFFIX = ".wal";
-    /** The size at which the current segment is closed and a new one is started. */
     static final long SEGMENT_BYTES = 16L << 20;
 
     /** A segment file and the index before its first entry. */
@@ -49,10 +48,7 @@ final class SegmentedLog implements Closeable {
         }
     }
 
-    /**
-     * Returns whether a crash left the first frame of the newest segment file incomplete. In that case the previous
-     * file is the last segment.
-     */
+    /** Returns whether a crash left the first frame of the newest segment file incomplete. */
     private boolean hasTornFirstFrame(String newest) throws IOException {
         byte[] bytes = disk.read(newest);
         return LogSegmentFormat.validFrameSize(bytes, 0) == 0 && LogSegmentFormat.isTorn(bytes, 0);
@@ -115,7 +111,6 @@ final class SegmentedLog implements Closeable {
     private final class SegmentLoader implements LogSegmentFormat.RecordVisitor {
         private final String file;
         private final long number;
-        private @Nullable String problem;
 
         SegmentLoader(String file, long number) {
             this.file = file;
@@ -125,12 +120,10 @@ final class SegmentedLog implements Closeable {
         @Override
         public void entry(RaftEntry entry) {
             if (entry.index() <= baseIndex || entry.index() > lastIndex() + 1) {
-                problem = "entry " + entry.index() + " does not follow index " + lastIndex();
-            } else {
-                dropFrom(entry.index());
-                entries.add(entry);
+                throw corrupt("entry " + entry.index() + " does not follow index " + lastIndex());
             }
-            check();
+            dropFrom(entry.index());
+            entries.add(entry);
         }
 
         @Override
@@ -154,19 +147,17 @@ final class SegmentedLog implements Closeable {
                 baseTerm = term;
                 commitIndex = Math.min(commitIndex, index);
             } else if (index > lastIndex() || termAt(index) != term) {
-                problem = "this log segment does not continue from the last index and term of the previous segment";
+                throw corrupt(
+                        "this log segment does not continue from the last index and term of the previous segment");
             } else {
                 dropFrom(index + 1);
             }
             segments.add(new SegmentFile(number, file, index));
-            check();
         }
 
-        private void check() {
-            if (problem != null) {
-                throw new IllegalStateException(
-                        path(file) + ": log is corrupt: " + problem + CorruptDataException.RECOVERY_HINT);
-            }
+        private IllegalStateException corrupt(String problem) {
+            return new IllegalStateException(
+                    path(file) + ": log is corrupt: " + problem + CorruptDataException.RECOVERY_HINT);
         }
     }
 
@@ -210,11 +201,7 @@ final class SegmentedLog implements Closeable {
         return entries.get((int) (index - baseIndex - 1));
     }
 
-    /**
-     * Writes entries as one frame with one sync, replacing any entries at or after the index of the first one.
-     *
-     * @param commitHint the commit index, stored as a hint for the next startup
-     */
+    /** Writes entries with one sync, replacing any at or after the first one's index, and stores the commit index. */
     void append(List<RaftEntry> batch, long commitHint) throws IOException {
         if (batch.isEmpty()) {
             return;
@@ -321,21 +308,10 @@ final class SegmentedLog implements Closeable {
         }
     }
 
-    /**
-     * Marks this log as failed. After a failed write or sync the on-disk state is unknown, so nothing more may be
-     * acknowledged.
-     */
+    /** Rejects all further writes, because the on-disk state is unknown after a failed write or sync. */
     private IOException fail(IOException cause) {
         failure = cause;
         return cause;
-    }
-
-    long sizeInBytes() throws IOException {
-        long size = 0;
-        for (SegmentFile segment : segments) {
-            size += disk.size(segment.file());
-        }
-        return size;
     }
 
     @Override

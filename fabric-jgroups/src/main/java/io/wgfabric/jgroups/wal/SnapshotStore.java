@@ -20,13 +20,7 @@ public final class SnapshotStore {
     static final String SUFFIX = ".snapshot";
     private static final int HEADER_BYTES = 4 + 8 + 8 + 4 + 8 + 4;
 
-    /**
-     * The location and metadata of a snapshot on disk.
-     *
-     * @param dataOffset the file offset at which the state starts
-     * @param size the size of the state in bytes
-     * @param checksum the CRC32C of the state
-     */
+    /** A snapshot file, with the offset, size in bytes and CRC32C checksum of the state in it. */
     public record StoredSnapshot(String file, SnapshotMeta meta, long dataOffset, long size, int checksum) {}
 
     private final RaftDisk disk;
@@ -56,10 +50,7 @@ public final class SnapshotStore {
         return latest;
     }
 
-    /**
-     * Pins a snapshot so that newer ones do not delete it, until the next call; null unpins. It must be the latest
-     * snapshot when it is first pinned.
-     */
+    /** Protects the latest snapshot from deletion, even after newer ones are written, until the next call. */
     public void pin(@Nullable SnapshotMeta meta) {
         pinned = meta == null ? null : find(meta);
     }

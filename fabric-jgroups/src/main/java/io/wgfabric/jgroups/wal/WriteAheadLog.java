@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The durable Raft storage of a member: term and vote, log entries and snapshots. Every write is synced before the
@@ -47,11 +46,7 @@ public final class WriteAheadLog implements Closeable {
         reconcileWithSnapshot();
     }
 
-    /**
-     * Opens or creates the data directory and locks it exclusively.
-     *
-     * @param owner the expected owner of the data; another owner's data is rejected
-     */
+    /** Opens or creates the data directory and locks it exclusively. Data of another owner is rejected. */
     public static WriteAheadLog open(Path directory, String owner) throws IOException {
         WriteAheadLog wal = open(FileSystemDisk.open(directory), owner, SegmentedLog.SEGMENT_BYTES);
         if (wal.log.droppedBytes() > LogSegmentFormat.SYNC_MARKER_BYTES) {
@@ -64,11 +59,7 @@ public final class WriteAheadLog implements Closeable {
         return wal;
     }
 
-    /**
-     * Opens the data on a disk, which is closed together with this log.
-     *
-     * @param segmentBytes the size at which a new log segment is started
-     */
+    /** Opens the log on a disk, which it also closes. A new segment file starts every {@code segmentBytes}. */
     public static WriteAheadLog open(RaftDisk disk, String owner, long segmentBytes) throws IOException {
         try {
             return new WriteAheadLog(disk, owner, segmentBytes);
@@ -78,10 +69,7 @@ public final class WriteAheadLog implements Closeable {
         }
     }
 
-    /**
-     * Makes the log consistent with the latest snapshot; a crash can leave the two in disagreement. The snapshot wins:
-     * the log is reset if it does not reach the snapshot's index or has a different term there.
-     */
+    /** Resets the log if, after a crash, it does not contain the latest snapshot's index and term. */
     private void reconcileWithSnapshot() throws IOException {
         SnapshotStore.StoredSnapshot stored = snapshots.latest();
         long index = stored == null ? 0 : stored.meta().index();
@@ -104,7 +92,6 @@ public final class WriteAheadLog implements Closeable {
         return cluster + "/" + self;
     }
 
-    /** Returns the state from which the core starts. */
     public PersistentRaftState persistentState() {
         SnapshotStore.StoredSnapshot stored = snapshots.latest();
         // Only an interrupted bootstrap leaves an entry whose term has not been persisted yet.
@@ -138,16 +125,11 @@ public final class WriteAheadLog implements Closeable {
         return ByteBuffer.wrap(bytes).getLong();
     }
 
-    /**
-     * Durably stores the random ID that was generated when the cluster was bootstrapped. Unlike the other methods, it
-     * may be called from any thread.
-     */
+    /** Durably stores the random ID that was generated when the cluster was bootstrapped. Thread-safe. */
     public void saveBootstrapId(long bootstrapId) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(12).putLong(bootstrapId);
-        DurableFiles.replace(
-                disk,
-                BOOTSTRAP_ID_FILE,
-                bytes.putInt(DurableFiles.crc(bytes.array(), 0, 8)).flip());
+        bytes.putInt(DurableFiles.crc(bytes.array(), 0, 8));
+        DurableFiles.replace(disk, BOOTSTRAP_ID_FILE, bytes.flip());
     }
 
     /** Bootstraps a new cluster by writing a first entry that makes this member the only voter. */
@@ -189,7 +171,6 @@ public final class WriteAheadLog implements Closeable {
         meter.entriesWritten(entries.size(), System.nanoTime() - startNanos);
     }
 
-    /** Sets the meter that records disk latencies. */
     public void setMeter(LogMetricsListener newMeter) {
         meter = newMeter;
         snapshots.setMeter(newMeter);
@@ -214,28 +195,13 @@ public final class WriteAheadLog implements Closeable {
         return snapshots;
     }
 
-    SegmentedLog log() {
-        return log;
-    }
-
-    HardStateFile hardState() {
-        return hardState;
-    }
-
-    /** Returns the latest configuration, committed or not. */
+    /** Returns the latest voter configuration, committed or not. */
     public VoterConfiguration configuration() {
-        VoterConfiguration latest = configurationAt(log.lastIndex());
-        return latest == null ? VoterConfiguration.NONE : latest;
-    }
-
-    @Nullable VoterConfiguration configurationAt(long index) {
-        VoterConfiguration configuration = null;
         SnapshotStore.StoredSnapshot stored = snapshots.latest();
-        if (stored != null) {
-            configuration = stored.meta().configuration();
-        }
+        VoterConfiguration configuration =
+                stored == null ? VoterConfiguration.NONE : stored.meta().configuration();
         for (RaftEntry entry : log.entries()) {
-            if (entry.index() <= index && entry.kind() == RaftEntry.Kind.CONFIGURATION) {
+            if (entry.kind() == RaftEntry.Kind.CONFIGURATION) {
                 configuration = VoterConfiguration.decode(entry.data());
             }
         }

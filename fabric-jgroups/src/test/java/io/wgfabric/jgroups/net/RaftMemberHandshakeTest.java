@@ -5,14 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.wgfabric.jgroups.GoldenFiles;
 import java.io.IOException;
+import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
 class RaftMemberHandshakeTest {
 
-    /**
-     * Verifies that the handshake's encoding matches the golden file. Managers of different versions exchange
-     * handshakes during a rolling upgrade.
-     */
+    /** Managers of different versions exchange handshakes during a rolling upgrade. */
     @Test
     void encodingMatchesGoldenFile() throws Exception {
         RaftMemberHandshake handshake =
@@ -24,8 +22,7 @@ class RaftMemberHandshakeTest {
     @Test
     void rejectsTruncatedHandshakeAndUnknownVersion() {
         byte[] encoded = new RaftMemberHandshake("c", "m", 1, 2, "h", 3).encode();
-        byte[] truncated = new byte[5];
-        System.arraycopy(encoded, 0, truncated, 0, truncated.length);
+        byte[] truncated = Arrays.copyOf(encoded, 5);
         assertThrows(IOException.class, () -> RaftMemberHandshake.decode(truncated));
         encoded[0] = 2;
         assertThrows(IOException.class, () -> RaftMemberHandshake.decode(encoded));

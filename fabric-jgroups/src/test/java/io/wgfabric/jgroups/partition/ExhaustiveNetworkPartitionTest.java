@@ -39,10 +39,7 @@ final class ExhaustiveNetworkPartitionTest {
         }
     }
 
-    /**
-     * Verifies that two members form a quorum again after their link is cut and restored. The test then isolates the
-     * third member.
-     */
+    /** Cuts and restores the link between two members, then isolates the third so that the quorum needs that link. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
     void restoredLinkSustainsQuorum(int third, @TempDir Path directory) throws Exception {

@@ -49,15 +49,11 @@ final class LoadGeneratingRaftMember {
         this.members = members;
     }
 
-    /** Returns the ID of the member with this number. */
     static String id(int number) {
         return "m" + number;
     }
 
-    /**
-     * Runs a member. The arguments are its number (from 1), the cluster size, and the directory that contains its data
-     * directory and key store.
-     */
+    /** Runs a member, given its number (from 1), the cluster size and the directory with its data and key store. */
     public static void main(String[] args) throws Exception {
         int number = Integer.parseInt(args[0]);
         int members = Integer.parseInt(args[1]);
@@ -134,7 +130,6 @@ final class LoadGeneratingRaftMember {
                 String.join(",", status.connected()));
     }
 
-    /** A replica that only counts commands. */
     private static final class CountingReplica implements Replica {
         private long count;
 

@@ -20,14 +20,10 @@ import java.util.Optional;
 final class NamespaceTestNetwork implements AutoCloseable {
     private static final String PREFIX = "10.77.";
 
-    /**
-     * The shell script that configures a simulated host's veth interface and then executes its program. It first waits
-     * for the interface, which can be created only once the namespace exists.
-     */
+    /** The shell script that waits for a simulated host's veth interface, configures it and runs the program. */
     private static final String HOST_SCRIPT = "echo && read go && ip link set lo up && ip link set eth0 up"
             + " && ip addr add $0/30 dev eth0 && ip route add default via $1 && shift && exec \"$@\"";
 
-    /** The process of a simulated host, and its standard output. */
     record HostProcess(Process process, BufferedReader output) {}
 
     private final Process router;
@@ -62,11 +58,7 @@ final class NamespaceTestNetwork implements AutoCloseable {
         return PREFIX + host + ".1";
     }
 
-    /**
-     * Runs a program on a new host.
-     *
-     * @param errorLog the file to which its standard error is appended
-     */
+    /** Runs a program on a new simulated host and appends its standard error to a file. */
     HostProcess start(int host, List<String> program, Path errorLog) throws IOException {
         List<String> command = new ArrayList<>(List.of("unshare", "--net", "sh", "-c", HOST_SCRIPT));
         command.addAll(List.of(address(host), gateway(host)));

@@ -6,23 +6,15 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * The write outage measured during one network partition, at the members that can still reach the leader. Its string
- * form is a table row.
+ * The write outage measured during one network partition, printed as a table row.
  *
- * @param members the cluster size
  * @param cut the links that were cut, by position; see {@link PartitionTestLink#partitionPatterns}
- * @param duration how long writes were observed during the partition
- * @param outage the longest time without a successful write at any of those members; at least {@code duration} if no
- *     write succeeded
- * @param limit the maximum acceptable outage
+ * @param outage the longest time without a successful write at any member that could still reach the leader
  */
 record NetworkPartitionResult(
         int members, List<PartitionTestLink> cut, Duration duration, Duration outage, Duration limit) {
     static final int LEADER = 1;
-    /**
-     * The number that stands for the JGroups coordinator in a list of cut links. The coordinator is never the Raft
-     * leader.
-     */
+    /** The number that stands for the JGroups coordinator, never the Raft leader, in a list of cut links. */
     static final int COORDINATOR = 2;
 
     static final int FOLLOWER = 3;

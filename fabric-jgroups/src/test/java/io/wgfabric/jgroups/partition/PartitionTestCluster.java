@@ -2,6 +2,7 @@ package io.wgfabric.jgroups.partition;
 
 import static org.awaitility.Awaitility.await;
 
+import io.wgfabric.jgroups.RaftMemberProcess;
 import io.wgfabric.jgroups.TestCertificateAuthority;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -28,42 +29,28 @@ import org.awaitility.core.ConditionTimeoutException;
 
 /** A test cluster whose members write continuously, each in its own network namespace, and report their status. */
 final class PartitionTestCluster implements AutoCloseable {
-    /**
-     * The maximum wait for the members to converge. It exceeds the maximum TCP retransmission timeout (RFC 6298 section
-     * 2.5: at least one minute; two on Linux).
-     */
+    /** The maximum wait for convergence. It exceeds Linux's maximum TCP retransmission timeout of two minutes. */
     private static final Duration TIMEOUT = Duration.ofSeconds(150);
 
     private static final Duration STEADY_PERIOD = Duration.ofSeconds(2);
 
     private static final String UNKNOWN = "-";
 
-    /**
-     * The number of commands by which a member may lag and still count as up to date. Writes continue during the check.
-     */
+    /** The number of commands by which a member may lag and still count as up to date while writes continue. */
     private static final int MAX_LAG = 2 * LoadGeneratingRaftMember.BURST_SIZE;
 
-    /**
-     * The last status that a member reported.
-     *
-     * @param leader the leader's ID, or {@link #UNKNOWN}
-     * @param coordinator the coordinator of the JGroups view
-     */
+    /** The Raft leader, JGroups coordinator, applied index and members that a member process last reported. */
     private record MemberStatus(
             String leader, String coordinator, long applied, Set<String> voters, Set<String> connected) {
         static final MemberStatus NONE = new MemberStatus(UNKNOWN, UNKNOWN, 0, Set.of(), Set.of());
 
         static MemberStatus parse(String[] fields) {
-            return new MemberStatus(
-                    fields[1],
-                    fields[2],
-                    Long.parseLong(fields[3]),
-                    Set.of(fields[4].split(",", -1)),
-                    Set.of(fields[5].split(",", -1)));
+            Set<String> voters = Set.of(fields[4].split(",", -1));
+            Set<String> connected = Set.of(fields[5].split(",", -1));
+            return new MemberStatus(fields[1], fields[2], Long.parseLong(fields[3]), voters, connected);
         }
     }
 
-    /** The test's handle on a member process. */
     private static final class MemberHandle {
         private final NamespaceTestNetwork.HostProcess host;
         private final NavigableSet<Long> successes = new ConcurrentSkipListSet<>();
@@ -91,7 +78,6 @@ final class PartitionTestCluster implements AutoCloseable {
             }
         }
 
-        /** Returns the longest time without a successful write in this interval. */
         long longestOutage(long from, long to) {
             long last = from;
             long longest = 0;
@@ -117,9 +103,7 @@ final class PartitionTestCluster implements AutoCloseable {
     private final Map<Integer, MemberHandle> members = new TreeMap<>();
     private final List<PartitionTestLink> cut = new ArrayList<>();
 
-    /**
-     * Starts the members and waits until all are voters and are writing, and the leader is not the JGroups coordinator.
-     */
+    /** Starts the members and waits until all of them are voters and are writing. */
     static PartitionTestCluster open(Path directory, int count) throws Exception {
         PartitionTestCluster cluster = new PartitionTestCluster();
         try {
@@ -141,18 +125,8 @@ final class PartitionTestCluster implements AutoCloseable {
         for (int number = 1; number <= count; number++) {
             String id = LoadGeneratingRaftMember.id(number);
             ca.write(id, directory.resolve(id + ".p12"));
-            List<String> program = List.of(
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                    "-Xmx256m",
-                    "-XX:+UseSerialGC",
-                    "-XX:TieredStopAtLevel=1",
-                    "-Djava.net.preferIPv4Stack=true",
-                    "-cp",
-                    System.getProperty("java.class.path"),
-                    LoadGeneratingRaftMember.class.getName(),
-                    Integer.toString(number),
-                    Integer.toString(count),
-                    directory.toString());
+            List<String> program = RaftMemberProcess.javaCommand(LoadGeneratingRaftMember.class);
+            program.addAll(List.of(Integer.toString(number), Integer.toString(count), directory.toString()));
             members.put(number, new MemberHandle(network.start(number, program, directory.resolve(id + ".log"))));
         }
         for (int number = 2; number <= count; number++) {
@@ -209,10 +183,7 @@ final class PartitionTestCluster implements AutoCloseable {
                                 && state.connected.size() == members.size());
     }
 
-    /**
-     * Retries a membership change until the cluster has the given number of voters. A new leader rejects the change at
-     * first.
-     */
+    /** Retries a membership change, which a new leader rejects at first, until there are this many voters. */
     private void changeMembership(String action, int target, int voters) {
         AtomicLong nextAttempt = new AtomicLong(System.nanoTime());
         awaitCondition(() -> {
@@ -225,7 +196,6 @@ final class PartitionTestCluster implements AutoCloseable {
         });
     }
 
-    /** Returns the member that a majority considers the leader, or 0 if there is none. */
     private int leader() {
         return majorityChoice(MemberStatus::leader);
     }
@@ -235,15 +205,16 @@ final class PartitionTestCluster implements AutoCloseable {
     }
 
     private int majorityChoice(Function<MemberStatus, String> field) {
-        return members.keySet().stream()
-                .filter(number -> 2
-                                * members.values().stream()
-                                        .filter(member ->
-                                                field.apply(member.state).equals(LoadGeneratingRaftMember.id(number)))
-                                        .count()
-                        > members.size())
-                .findFirst()
-                .orElse(0);
+        for (int number : members.keySet()) {
+            String id = LoadGeneratingRaftMember.id(number);
+            long votes = members.values().stream()
+                    .filter(member -> field.apply(member.state).equals(id))
+                    .count();
+            if (2 * votes > members.size()) {
+                return number;
+            }
+        }
+        return 0;
     }
 
     /** Cuts the given network links and measures the write outage over the given duration. The links stay cut. */

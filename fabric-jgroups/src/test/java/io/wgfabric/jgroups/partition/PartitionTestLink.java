@@ -4,10 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/**
- * A network link between two Raft members in a partition test. The members are identified by number or position, with
- * the lower one first.
- */
+/** A network link between two Raft members, identified by their numbers in ascending order. */
 record PartitionTestLink(int low, int high) {
 
     PartitionTestLink {
@@ -20,7 +17,6 @@ record PartitionTestLink(int low, int high) {
         return new PartitionTestLink(Math.min(a, b), Math.max(a, b));
     }
 
-    /** Returns all links of a member; cutting them isolates it. */
     static List<PartitionTestLink> allOf(int member, int members) {
         return IntStream.rangeClosed(1, members)
                 .filter(peer -> peer != member)
@@ -69,10 +65,7 @@ record PartitionTestLink(int low, int high) {
                 .sum();
     }
 
-    /**
-     * Returns all orderings of the members other than the Raft leader and the JGroups coordinator. Each maps old to new
-     * positions, starting at index 1.
-     */
+    /** Returns every renumbering of the followers (positions 3 and up), as maps from old to new position. */
     private static List<int[]> permutations(int members) {
         List<int[]> permutations =
                 new ArrayList<>(List.of(IntStream.rangeClosed(0, members).toArray()));

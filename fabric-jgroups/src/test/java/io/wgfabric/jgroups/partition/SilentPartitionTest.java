@@ -1,5 +1,8 @@
 package io.wgfabric.jgroups.partition;
 
+import static io.wgfabric.jgroups.partition.NetworkPartitionResult.FOLLOWER;
+import static io.wgfabric.jgroups.partition.NetworkPartitionResult.LEADER;
+import static io.wgfabric.jgroups.partition.PartitionTestLink.allOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,10 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SilentPartitionTest {
     private static final Duration MAX_OUTAGE = Duration.ofSeconds(8);
 
-    /**
-     * How long each network partition lasts. It is longer than JGroups takes to change its view, so that the test also
-     * covers connections closed by a view change.
-     */
+    /** Longer than a JGroups view change, so that the test covers connections that the view change closes. */
     private static final Duration PARTITION_DURATION = Duration.ofSeconds(14);
 
     @BeforeEach
@@ -41,23 +41,16 @@ class SilentPartitionTest {
     @Test
     void isolatedMemberDoesNotBlockWritesAndRejoins(@TempDir Path directory) throws Exception {
         try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, 3)) {
-            NetworkPartitionResult follower = cluster.partition(
-                    PartitionTestLink.allOf(NetworkPartitionResult.FOLLOWER, 3), PARTITION_DURATION, MAX_OUTAGE);
+            NetworkPartitionResult follower = cluster.partition(allOf(FOLLOWER, 3), PARTITION_DURATION, MAX_OUTAGE);
             Duration recoveryTime = cluster.heal();
             // The remaining two members now depend on the links that were just restored.
-            NetworkPartitionResult leader = cluster.partition(
-                    PartitionTestLink.allOf(NetworkPartitionResult.LEADER, 3), PARTITION_DURATION, MAX_OUTAGE);
+            NetworkPartitionResult leader = cluster.partition(allOf(LEADER, 3), PARTITION_DURATION, MAX_OUTAGE);
             assertPassed(follower, leader);
-            assertTrue(
-                    recoveryTime.compareTo(MAX_OUTAGE) < 0,
-                    "catching up over the restored links took too long: " + recoveryTime);
+            assertTrue(recoveryTime.compareTo(MAX_OUTAGE) < 0, "catching up took too long: " + recoveryTime);
         }
     }
 
-    /**
-     * Verifies that writes continue when the JGroups coordinator can reach only one other member. The other three
-     * members are fully connected.
-     */
+    /** The JGroups coordinator can reach only one member, while the other three are fully connected. */
     @Test
     void partitionedJGroupsCoordinatorDoesNotBlockWrites(@TempDir Path directory) throws Exception {
         try (PartitionTestCluster cluster = PartitionTestCluster.open(directory, 4)) {

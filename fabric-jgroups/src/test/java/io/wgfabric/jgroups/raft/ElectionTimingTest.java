@@ -91,14 +91,10 @@ class ElectionTimingTest {
         int adaptive = electionsUnderCpuStarvation(SETTINGS);
         assertTrue(fixed >= 10, "too few elections with fixed timing to show starvation: " + fixed);
         assertTrue(
-                4 * adaptive <= fixed,
-                adaptive + " elections in five minutes with adaptive timing, " + fixed + " with fixed timing");
+                4 * adaptive <= fixed, adaptive + " elections with adaptive timing, " + fixed + " with fixed timing");
     }
 
-    /**
-     * Verifies that losing a leader soon after a leadership transfer does not raise the election timeout. Every upgrade
-     * transfers leadership. If that raised the election timeout, later outages would be longer.
-     */
+    /** Every upgrade transfers leadership, which must not make later outages longer. */
     @Test
     void losingLeaderAfterTransferDoesNotRaiseTimeout() {
         InMemoryRaftCluster cluster = new InMemoryRaftCluster(5, SETTINGS, 1, 4);
@@ -131,28 +127,14 @@ class ElectionTimingTest {
         }
     }
 
-    /**
-     * Verifies that a member's own pause does not count toward its adaptive election timeout. With fixed timing, the
-     * member campaigns immediately after a long pause.
-     */
+    /** With fixed timing, by contrast, the member campaigns immediately after a long pause. */
     @Test
     void localPauseDoesNotCountTowardElectionTimeout() {
         for (RaftSettings settings : List.of(SETTINGS, FIXED)) {
-            PersistentRaftState state = new PersistentRaftState(
-                    1,
-                    null,
-                    false,
-                    SnapshotMeta.NONE,
-                    0,
-                    0,
-                    0,
-                    List.of(RaftEntry.configuration(1, 1, VoterConfiguration.of(List.of("a", "b", "c")))),
-                    1);
+            PersistentRaftState state = InMemoryRaftCluster.initialState(List.of("a", "b", "c"));
             RaftCore core = new RaftCore("a", settings, bound -> 0, state);
-            core.step(
-                    0,
-                    List.of(new RaftEvent.MessageReceived(
-                            "b", new RaftMessage.AppendRequest(2, 0, 1, 1, 1, List.of()))));
+            RaftMessage heartbeat = new RaftMessage.AppendRequest(2, 0, 1, 1, 1, List.of());
+            core.step(0, List.of(new RaftEvent.MessageReceived("b", heartbeat)));
             core.step(60_000, List.of());
             assertSame(settings.equals(FIXED) ? Role.PRE_CANDIDATE : Role.FOLLOWER, core.role());
         }

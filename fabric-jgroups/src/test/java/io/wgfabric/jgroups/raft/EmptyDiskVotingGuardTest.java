@@ -33,11 +33,10 @@ class EmptyDiskVotingGuardTest {
     }
 
     private static List<RaftMessage> messagesTo(String member, RaftEffects effects) {
-        List<RaftMessage> messages = new ArrayList<>();
-        effects.messages().stream()
+        return effects.messages().stream()
                 .filter(send -> send.to().equals(member))
-                .forEach(send -> messages.add(send.message()));
-        return messages;
+                .map(RaftEffects.OutboundMessage::message)
+                .toList();
     }
 
     /** Delivers the log of member "b", the leader of term 2, to the member under test. Entry 3 is not committed yet. */
@@ -59,9 +58,8 @@ class EmptyDiskVotingGuardTest {
         now += 10 * SETTINGS.electionMillis();
         assertTrue(core.step(now, List.of()).messages().isEmpty());
         // c's log is as up to date as this member's, but may lack entries that the previous incarnation helped commit.
-        assertEquals(
-                List.of(new VoteResponse(3, false, false)),
-                messagesTo("c", receive("c", new VoteRequest(3, false, false, 3, 2))));
+        RaftEffects vote = receive("c", new VoteRequest(3, false, false, 3, 2));
+        assertEquals(List.of(new VoteResponse(3, false, false)), messagesTo("c", vote));
         RaftEntry tokenEntry = new RaftEntry(4, 4, RaftEntry.Kind.NOOP, 7, 0, new byte[0]);
         RaftEffects effects = receive("b", new AppendRequest(4, 0, 3, 2, 4, List.of(tokenEntry)));
         assertNull(hardStateAfterProbation(effects), "probation must not end before the token entry is persisted");
@@ -72,10 +70,7 @@ class EmptyDiskVotingGuardTest {
         assertSame(Role.PRE_CANDIDATE, core.role());
     }
 
-    /**
-     * Verifies that a member that lost its disk does not reject a proposal for a term that it may have led. A rejected
-     * command would be proposed again, although it may already be in the log.
-     */
+    /** A rejected command would be proposed again, although it may already be in the log. */
     @Test
     void doesNotRejectProposalForTermItMayHaveLed() {
         catchUp();
@@ -98,11 +93,9 @@ class EmptyDiskVotingGuardTest {
         String wiped = others.remove(0);
         cluster.startEmpty(wiped);
         for (String other : others) {
-            cluster.cut(wiped, other);
-            cluster.cut(other, wiped);
+            cluster.cutBothWays(wiped, other);
             if (!other.equals(others.get(0))) {
-                cluster.cut(leader, other);
-                cluster.cut(other, leader);
+                cluster.cutBothWays(leader, other);
             }
         }
         cluster.run(5_000);
@@ -131,10 +124,8 @@ class EmptyDiskVotingGuardTest {
         assertEquals(new RaftEffects.HardState(2, null, false), effects.hardState());
         RaftEntry added = RaftEntry.configuration(3, 2, VoterConfiguration.of(List.of("a", "b")));
         effects = receive("b", new AppendRequest(2, 6, 2, 2, 2, List.of(added)));
-        assertEquals(
-                List.of(new AppendResponse(2, 6, true, 3, 0)),
-                messagesTo("b", effects),
-                "the new voter must acknowledge the entry so that b can commit it");
+        AppendResponse acknowledgment = new AppendResponse(2, 6, true, 3, 0);
+        assertEquals(List.of(acknowledgment), messagesTo("b", effects), "b needs this to commit the entry");
     }
 
     @Test

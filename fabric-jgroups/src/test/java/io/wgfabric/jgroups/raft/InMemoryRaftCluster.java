@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -30,10 +31,7 @@ final class InMemoryRaftCluster {
         SnapshotMeta latestSnapshot = SnapshotMeta.NONE;
 
         @Nullable SnapshotMeta pinnedSnapshot;
-        /**
-         * The bandwidth of the member's link for snapshots, in bytes per millisecond. The next field holds the time
-         * until which the link is busy.
-         */
+        /** The bandwidth of the member's link for snapshots. */
         long bytesPerMilli = Long.MAX_VALUE;
 
         long busyUntil;
@@ -64,11 +62,7 @@ final class InMemoryRaftCluster {
     private int elections;
     private boolean writesEnabled = true;
 
-    /**
-     * Creates a cluster in which all members are voters.
-     *
-     * @param delay the one-way delay of every message, in milliseconds
-     */
+    /** Creates a cluster of voters, in which every message takes {@code delay} milliseconds. */
     InMemoryRaftCluster(int members, RaftSettings settings, long delay, long seed) {
         this.settings = settings;
         this.delay = delay;
@@ -77,12 +71,15 @@ final class InMemoryRaftCluster {
         for (int i = 0; i < members; i++) {
             voters.add(String.valueOf((char) ('a' + i)));
         }
-        RaftEntry initialConfiguration = RaftEntry.configuration(1, 1, VoterConfiguration.of(voters));
         for (String id : voters) {
-            PersistentRaftState state = new PersistentRaftState(
-                    1, null, false, SnapshotMeta.NONE, 0, 0, 0, List.of(initialConfiguration), 1);
-            nodes.put(id, new SimulatedNode(new RaftCore(id, settings, random::nextLong, state)));
+            nodes.put(id, new SimulatedNode(new RaftCore(id, settings, random::nextLong, initialState(voters))));
         }
+    }
+
+    /** Returns the state of a member whose log holds only the committed configuration with these voters. */
+    static PersistentRaftState initialState(List<String> voters) {
+        List<RaftEntry> log = List.of(RaftEntry.configuration(1, 1, VoterConfiguration.of(voters)));
+        return new PersistentRaftState(1, null, false, SnapshotMeta.NONE, 0, 0, 0, log, 1);
     }
 
     /** Drops all messages in one direction of a link. */
@@ -90,8 +87,9 @@ final class InMemoryRaftCluster {
         cuts.add(from + to);
     }
 
-    void heal() {
-        cuts.clear();
+    void cutBothWays(String a, String b) {
+        cut(a, b);
+        cut(b, a);
     }
 
     /** Disconnects a member from the network and notifies all members. */
@@ -99,8 +97,7 @@ final class InMemoryRaftCluster {
         TreeSet<String> others = new TreeSet<>(members());
         others.remove(id);
         for (String other : others) {
-            cut(id, other);
-            cut(other, id);
+            cutBothWays(id, other);
             node(other).pendingEvents.add(new RaftEvent.ConnectivityChanged(others));
         }
         node(id).pendingEvents.add(new RaftEvent.ConnectivityChanged(Set.of(id)));
@@ -108,7 +105,7 @@ final class InMemoryRaftCluster {
 
     /** Restores all links and notifies all members. */
     void reconnect() {
-        heal();
+        cuts.clear();
         broadcastConnectivity();
     }
 
@@ -118,7 +115,6 @@ final class InMemoryRaftCluster {
         }
     }
 
-    /** Makes the leader transfer leadership to another member. */
     void transferLeadership() {
         node(leader()).pendingEvents.add(new RaftEvent.TransferLeadership(null));
     }
@@ -128,7 +124,6 @@ final class InMemoryRaftCluster {
         writesEnabled = enabled;
     }
 
-    /** Runs for this long and returns the number of messages sent. */
     long countMessagesDuring(long millis) {
         long before = sentCount;
         run(millis);
@@ -145,16 +140,12 @@ final class InMemoryRaftCluster {
         broadcastConnectivity();
     }
 
-    /**
-     * Makes every member take a snapshot of the given size whenever the given number of entries is reached. The entries
-     * that a snapshot covers are discarded.
-     */
+    /** Makes every member take a snapshot of this size, and compact its log, after this many entries. */
     void takeSnapshots(long entries, int bytes) {
         snapshotEvery = entries;
         snapshotBytes = bytes;
     }
 
-    /** Limits a member's snapshot bandwidth to this many bytes per millisecond. */
     void limitBandwidth(String id, long bytes) {
         node(id).bytesPerMilli = bytes;
     }
@@ -238,18 +229,15 @@ final class InMemoryRaftCluster {
                 to.busyUntil = Math.max(now, to.busyUntil) + data.length / to.bytesPerMilli;
                 CRC32C crc = new CRC32C();
                 crc.update(new byte[(int) chunk.size()]);
-                to.inbox.add(new InFlightMessage(
-                        to.busyUntil + delay,
-                        sentCount++,
-                        from,
-                        new RaftMessage.SnapshotRequest(
-                                chunk.term(),
-                                chunk.round(),
-                                chunk.meta(),
-                                chunk.size(),
-                                (int) crc.getValue(),
-                                chunk.offset(),
-                                data)));
+                RaftMessage request = new RaftMessage.SnapshotRequest(
+                        chunk.term(),
+                        chunk.round(),
+                        chunk.meta(),
+                        chunk.size(),
+                        (int) crc.getValue(),
+                        chunk.offset(),
+                        data);
+                to.inbox.add(new InFlightMessage(to.busyUntil + delay, sentCount++, from, request));
             }
         }
         RaftCore core = node.core;
@@ -261,24 +249,17 @@ final class InMemoryRaftCluster {
     }
 
     private SimulatedNode node(String id) {
-        SimulatedNode node = nodes.get(id);
-        if (node == null) {
-            throw new IllegalArgumentException("member " + id + " is not running");
-        }
-        return node;
+        return Objects.requireNonNull(nodes.get(id), "member " + id + " is not running");
     }
 
-    /** Returns the leader with the highest term. */
+    /** Returns the ID of the leader with the highest term, or an empty string. */
     String leader() {
-        String leader = "";
-        long term = 0;
-        for (SimulatedNode node : nodes.values()) {
-            if (node.core.role() == RaftCore.Role.LEADER && node.core.term() > term) {
-                term = node.core.term();
-                leader = node.core.self;
-            }
-        }
-        return leader;
+        return nodes.values().stream()
+                .map(node -> node.core)
+                .filter(core -> core.role() == RaftCore.Role.LEADER)
+                .max(Comparator.comparingLong(RaftCore::term))
+                .map(core -> core.self)
+                .orElse("");
     }
 
     Set<String> members() {
@@ -297,7 +278,6 @@ final class InMemoryRaftCluster {
         return outage;
     }
 
-    /** Returns the number of leaders elected since the last call. */
     int getAndResetElections() {
         int count = elections;
         elections = 0;

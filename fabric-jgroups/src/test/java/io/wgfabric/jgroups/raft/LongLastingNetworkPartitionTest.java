@@ -14,17 +14,10 @@ import org.junit.jupiter.api.Test;
  */
 class LongLastingNetworkPartitionTest {
     private static final RaftSettings SETTINGS = RaftSettings.defaults();
-    /**
-     * The longest time without a commit that the tests accept. An isolated leader steps down after two timeouts, the
-     * followers time out after up to two more, and then they hold an election.
-     */
+    /** Two timeouts for an isolated leader to step down, two for the followers to notice, one for the election. */
     private static final long MAX_OUTAGE_MILLIS = 5 * SETTINGS.electionMillis();
 
-    /**
-     * Returns whether some quorum is fully connected.
-     *
-     * @param links a bit mask in which bit {@code i * members + j} is set if the link from i to j works
-     */
+    /** Returns whether a quorum is fully connected. Bit {@code i * members + j} is set if i can reach j. */
     private static boolean hasConnectedQuorum(int members, long links) {
         for (int subset = 0; subset < 1 << members; subset++) {
             if (2 * Integer.bitCount(subset) > members && isConnected(subset, members, links)) {
@@ -65,9 +58,8 @@ class LongLastingNetworkPartitionTest {
         cluster.getAndResetElections();
         cluster.run(3_000);
         assertEquals(0, cluster.getAndResetElections(), pattern + ": leadership is unstable");
-        assertTrue(
-                cluster.getAndResetLongestOutage() <= SETTINGS.electionMillis(),
-                pattern + ": commits stalled after recovery");
+        outage = cluster.getAndResetLongestOutage();
+        assertTrue(outage <= SETTINGS.electionMillis(), pattern + ": commits stalled after recovery");
     }
 
     private static long symmetric(int members, long pairs) {

@@ -16,17 +16,14 @@ import io.wgfabric.jgroups.raft.RaftMessage.SnapshotRequest;
 import io.wgfabric.jgroups.raft.RaftMessage.TimeoutNow;
 import io.wgfabric.jgroups.raft.RaftMessage.VoteRequest;
 import io.wgfabric.jgroups.raft.RaftMessage.VoteResponse;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests a single Raft core by feeding it messages directly. Unless stated otherwise, it is member a of the voters a, b
- * and c.
- */
+/** Tests a single Raft core, usually member a of the voters a, b and c, by feeding it messages directly. */
 class RaftCoreTest {
     private static final VoterConfiguration ABC = VoterConfiguration.of(List.of("a", "b", "c"));
     private static final RaftSettings SETTINGS = RaftSettings.defaults().withFixedTiming(300, 60);
@@ -59,14 +56,10 @@ class RaftCoreTest {
     }
 
     private static List<RaftMessage> messagesTo(String member, RaftEffects effects) {
-        List<RaftMessage> messages = new ArrayList<>();
-        effects.earlyMessages().stream()
+        return Stream.concat(effects.earlyMessages().stream(), effects.messages().stream())
                 .filter(send -> send.to().equals(member))
-                .forEach(send -> messages.add(send.message()));
-        effects.messages().stream()
-                .filter(send -> send.to().equals(member))
-                .forEach(send -> messages.add(send.message()));
-        return messages;
+                .map(RaftEffects.OutboundMessage::message)
+                .toList();
     }
 
     private static RaftMessage onlyMessageTo(String member, RaftEffects effects) {
@@ -75,14 +68,20 @@ class RaftCoreTest {
         return messages.get(0);
     }
 
-    /**
-     * Makes the Raft core under test the leader, with a vote from member "b". Its no-op entry is persisted only
-     * locally.
-     */
+    private void assertReply(RaftMessage expected, RaftCore core, String from, RaftMessage request) {
+        assertEquals(expected, onlyMessageTo(from, receive(core, from, request)));
+    }
+
+    /** Starts the clock of a new core, then lets this many election timeouts pass. */
+    private RaftEffects waitTimeouts(RaftCore core, int timeouts) {
+        step(core);
+        now += timeouts * SETTINGS.electionMillis();
+        return step(core);
+    }
+
+    /** Makes the core the leader with a vote from member "b". Its no-op entry is persisted only locally. */
     private void elect(RaftCore core) {
-        step(core);
-        now += 2 * SETTINGS.electionMillis();
-        step(core);
+        waitTimeouts(core, 2);
         assertSame(Role.PRE_CANDIDATE, core.role());
         receive(core, "b", new VoteResponse(core.term() + 1, true, true));
         assertSame(Role.CANDIDATE, core.role());
@@ -107,31 +106,21 @@ class RaftCoreTest {
         assertEquals(new RaftEffects.HardState(2, "b"), effects.hardState());
         assertEquals(new VoteResponse(2, false, true), onlyMessageTo("b", effects));
         assertTrue(effects.earlyMessages().isEmpty());
-        assertEquals(
-                new VoteResponse(2, false, false),
-                onlyMessageTo("c", receive(core, "c", new VoteRequest(2, false, false, 9, 2))));
-        assertEquals(
-                new VoteResponse(2, false, true),
-                onlyMessageTo("b", receive(core, "b", new VoteRequest(2, false, false, 1, 1))));
+        assertReply(new VoteResponse(2, false, false), core, "c", new VoteRequest(2, false, false, 9, 2));
+        assertReply(new VoteResponse(2, false, true), core, "b", new VoteRequest(2, false, false, 1, 1));
     }
 
     @Test
     void deniesVoteToCandidateWithStaleLog() {
         RaftCore core = core(state(3, null, initialConfiguration(ABC), command(2, 3)));
-        assertEquals(
-                new VoteResponse(4, false, false),
-                onlyMessageTo("b", receive(core, "b", new VoteRequest(4, false, false, 5, 2))));
-        assertEquals(
-                new VoteResponse(5, false, false),
-                onlyMessageTo("b", receive(core, "b", new VoteRequest(5, false, false, 1, 3))));
+        assertReply(new VoteResponse(4, false, false), core, "b", new VoteRequest(4, false, false, 5, 2));
+        assertReply(new VoteResponse(5, false, false), core, "b", new VoteRequest(5, false, false, 1, 3));
     }
 
     @Test
     void ignoresVotesFromNonVotersAndOtherRounds() {
         RaftCore core = core(state(1, null, initialConfiguration(ABC)));
-        step(core);
-        now += SETTINGS.electionMillis();
-        step(core);
+        waitTimeouts(core, 1);
         receive(core, "x", new VoteResponse(2, true, true));
         assertSame(Role.PRE_CANDIDATE, core.role(), "a non-voter's pre-vote must not count");
         receive(core, "b", new VoteResponse(3, true, true));
@@ -149,14 +138,10 @@ class RaftCoreTest {
     void leaderLeaseBlocksCandidatesExceptDuringTransfer() {
         RaftCore core = core(state(1, null, initialConfiguration(ABC)));
         receive(core, "b", new AppendRequest(2, 0, 1, 1, 1, List.of()));
-        assertTrue(messagesTo("c", receive(core, "c", new VoteRequest(9, true, false, 9, 9)))
-                .isEmpty());
-        assertTrue(messagesTo("c", receive(core, "c", new VoteRequest(9, false, false, 9, 9)))
-                .isEmpty());
+        assertEquals(List.of(), messagesTo("c", receive(core, "c", new VoteRequest(9, true, false, 9, 9))));
+        assertEquals(List.of(), messagesTo("c", receive(core, "c", new VoteRequest(9, false, false, 9, 9))));
         assertEquals(2, core.term());
-        assertEquals(
-                new VoteResponse(3, false, true),
-                onlyMessageTo("c", receive(core, "c", new VoteRequest(3, false, true, 1, 1))));
+        assertReply(new VoteResponse(3, false, true), core, "c", new VoteRequest(3, false, true, 1, 1));
     }
 
     @Test
@@ -213,10 +198,8 @@ class RaftCoreTest {
     @Test
     void logMismatchReturnsHintWithoutTruncating() {
         RaftCore core = core(state(3, null, initialConfiguration(ABC), command(2, 2), command(3, 2), command(4, 3)));
-        RaftEffects effects = receive(core, "b", new AppendRequest(4, 0, 9, 4, 9, List.of()));
-        assertEquals(new AppendResponse(4, 0, false, 9, 4), onlyMessageTo("b", effects));
-        effects = receive(core, "b", new AppendRequest(4, 0, 4, 4, 9, List.of()));
-        assertEquals(new AppendResponse(4, 0, false, 4, 3), onlyMessageTo("b", effects));
+        assertReply(new AppendResponse(4, 0, false, 9, 4), core, "b", new AppendRequest(4, 0, 9, 4, 9, List.of()));
+        assertReply(new AppendResponse(4, 0, false, 4, 3), core, "b", new AppendRequest(4, 0, 4, 4, 9, List.of()));
         assertEquals(4, core.lastIndex());
         assertEquals(0, core.commitIndex());
     }
@@ -298,9 +281,7 @@ class RaftCoreTest {
     @Test
     void learnerNeverCampaigns() {
         RaftCore core = core(PersistentRaftState.empty());
-        step(core);
-        now += 10 * SETTINGS.electionMillis();
-        RaftEffects effects = step(core);
+        RaftEffects effects = waitTimeouts(core, 10);
         assertTrue(effects.messages().isEmpty());
         assertSame(Role.FOLLOWER, core.role());
         assertEquals(0, core.term());
@@ -308,13 +289,10 @@ class RaftCoreTest {
 
     @Test
     void usesSnapshotConfigurationForQuorumAfterRestart() {
-        // The cluster grew from one to three voters and took a snapshot. Restarted alone, the first member must not
-        // elect itself.
+        // The cluster grew from one to three voters. Restarted alone, the first member must not elect itself.
         RaftCore core =
                 core(new PersistentRaftState(3, null, false, new SnapshotMeta(9, 3, ABC), 1, 9, 3, List.of(), 9));
-        step(core);
-        now += 10 * SETTINGS.electionMillis();
-        step(core);
+        waitTimeouts(core, 10);
         assertSame(Role.PRE_CANDIDATE, core.role());
     }
 
@@ -322,9 +300,7 @@ class RaftCoreTest {
     void removedVoterDoesNotCountTowardQuorum() {
         VoterConfiguration fourVoters = ABC.with("d");
         RaftCore core = core(state(1, null, initialConfiguration(fourVoters)));
-        step(core);
-        now += SETTINGS.electionMillis();
-        step(core);
+        waitTimeouts(core, 1);
         for (String voter : List.of("b", "c")) {
             receive(core, voter, new VoteResponse(2, true, true));
         }
@@ -351,9 +327,8 @@ class RaftCoreTest {
         elect(core);
         assertSame(RejectReason.BUSY, rejectReason(step(core, new RaftEvent.MembershipChange("c", false, "early"))));
         receive(core, "b", new AppendResponse(2, 0, true, 2, 0));
-        assertTrue(step(core, new RaftEvent.MembershipChange("c", false, "first"))
-                .queryResults()
-                .isEmpty());
+        RaftEffects accepted = step(core, new RaftEvent.MembershipChange("c", false, "first"));
+        assertTrue(accepted.queryResults().isEmpty());
         assertEquals(Set.of("a", "b"), core.configuration().voters());
         assertSame(RejectReason.BUSY, rejectReason(step(core, new RaftEvent.MembershipChange("d", true, "second"))));
     }
@@ -374,41 +349,33 @@ class RaftCoreTest {
     @Test
     void rejectsRemovalOfLeaderOrLastVoter() {
         RaftCore core = establishedLeader(state(1, null, initialConfiguration(ABC)));
-        assertSame(
-                RejectReason.IS_LEADER, rejectReason(step(core, new RaftEvent.MembershipChange("a", false, "self"))));
+        RaftEffects effects = step(core, new RaftEvent.MembershipChange("a", false, "self"));
+        assertSame(RejectReason.IS_LEADER, rejectReason(effects));
         RaftCore soleVoter = core(state(1, null, initialConfiguration(VoterConfiguration.of(List.of("a")))));
         step(soleVoter);
         step(soleVoter, new RaftEvent.LogPersisted(2));
         assertSame(Role.LEADER, soleVoter.role());
-        assertSame(
-                RejectReason.LAST_VOTER,
-                rejectReason(step(soleVoter, new RaftEvent.MembershipChange("a", false, "last"))));
+        effects = step(soleVoter, new RaftEvent.MembershipChange("a", false, "last"));
+        assertSame(RejectReason.LAST_VOTER, rejectReason(effects));
     }
 
-    /**
-     * Verifies that a response to a request from an old term does not confirm leadership for reads. The same member may
-     * lead a later term.
-     */
+    /** The sender may lead a later term by now, and the response must not confirm its reads. */
     @Test
     void responseToStaleTermConfirmsNoRound() {
         RaftCore core = core(state(5, null, initialConfiguration(ABC)));
-        AppendResponse stale =
-                (AppendResponse) onlyMessageTo("b", receive(core, "b", new AppendRequest(4, 9, 1, 1, 1, List.of())));
-        assertEquals(new AppendResponse(5, 0, false, 0, 0), stale);
+        AppendResponse rejection = new AppendResponse(5, 0, false, 0, 0);
+        assertReply(rejection, core, "b", new AppendRequest(4, 9, 1, 1, 1, List.of()));
         byte[] chunk = {1};
         SnapshotMeta meta = new SnapshotMeta(3, 4, ABC);
-        assertEquals(
-                stale,
-                onlyMessageTo("b", receive(core, "b", new SnapshotRequest(4, 9, meta, 1, checksum(chunk), 0, chunk))));
+        assertReply(rejection, core, "b", new SnapshotRequest(4, 9, meta, 1, checksum(chunk), 0, chunk));
     }
 
     @Test
     void readWaitsForCommitInTermAndQuorumConfirmation() {
         RaftCore core = core(state(1, null, initialConfiguration(ABC)));
         elect(core);
-        assertTrue(step(core, new RaftEvent.ReadIndexRequest("a", "read"))
-                .queryResults()
-                .isEmpty());
+        RaftEffects queued = step(core, new RaftEvent.ReadIndexRequest("a", "read"));
+        assertTrue(queued.queryResults().isEmpty());
         RaftEffects effects = receive(core, "b", new AppendResponse(2, 0, true, 2, 0));
         assertTrue(effects.queryResults().isEmpty(), "a response sent before the read round must not confirm the read");
         AppendRequest heartbeat = (AppendRequest) messagesTo("c", effects).get(0);
@@ -423,11 +390,8 @@ class RaftCoreTest {
         step(core, new RaftEvent.LogPersisted(3));
         RaftEffects effects = step(core, new RaftEvent.TransferLeadership("b"));
         assertTrue(messagesTo("b", effects).stream().noneMatch(TimeoutNow.class::isInstance));
-        assertEquals(
-                1,
-                step(core, new RaftEvent.Proposal(2, "a", 1, 2, new byte[] {1}))
-                        .rejectedProposals()
-                        .size());
+        effects = step(core, new RaftEvent.Proposal(2, "a", 1, 2, new byte[] {1}));
+        assertEquals(1, effects.rejectedProposals().size());
         effects = receive(core, "b", new AppendResponse(2, 0, true, 3, 0));
         assertTrue(messagesTo("b", effects).contains(new TimeoutNow(2)));
         RaftCore target = core(state(2, null, initialConfiguration(ABC)));
@@ -462,9 +426,7 @@ class RaftCoreTest {
         assertEquals(0, probe.previousIndex());
         assertEquals(2, probe.entries().size());
         RaftCore empty = core(PersistentRaftState.empty());
-        assertEquals(
-                new VoteResponse(5, false, false),
-                onlyMessageTo("b", receive(empty, "b", new VoteRequest(5, false, false, 9, 4))));
+        assertReply(new VoteResponse(5, false, false), empty, "b", new VoteRequest(5, false, false, 9, 4));
     }
 
     @Test
@@ -488,9 +450,7 @@ class RaftCoreTest {
     void removedLeaderStepsDownOnlyAfterRemovalCommits() {
         RaftCore core =
                 core(state(2, null, initialConfiguration(ABC), RaftEntry.configuration(2, 2, ABC.without("a"))));
-        step(core);
-        now += 2 * SETTINGS.electionMillis();
-        step(core);
+        waitTimeouts(core, 2);
         for (boolean pre : new boolean[] {true, false}) {
             receive(core, "b", new VoteResponse(3, pre, true));
             receive(core, "c", new VoteResponse(3, pre, true));
@@ -508,9 +468,7 @@ class RaftCoreTest {
         VoterConfiguration twoVoters = VoterConfiguration.of(List.of("a", "b"));
         RaftCore core = core(
                 state(2, null, initialConfiguration(twoVoters), RaftEntry.configuration(2, 2, twoVoters.without("a"))));
-        step(core);
-        now += 2 * SETTINGS.electionMillis();
-        assertTrue(onlyMessageTo("b", step(core)) instanceof VoteRequest);
+        assertTrue(onlyMessageTo("b", waitTimeouts(core, 2)) instanceof VoteRequest);
         receive(core, "b", new AppendRequest(3, 0, 2, 2, 2, List.of()));
         now += 4 * SETTINGS.electionMillis();
         assertTrue(step(core).messages().isEmpty());

@@ -9,27 +9,15 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class RaftMessageCodecTest {
+    private static final List<RaftEntry> ENTRIES =
+            List.of(new RaftEntry(8, 5, RaftEntry.Kind.COMMAND, 1, 2, new byte[] {1, 2}), RaftEntry.noop(9, 5));
+    private static final SnapshotMeta SNAPSHOT = new SnapshotMeta(16, 17, VoterConfiguration.of(List.of("a", "ü")));
     private static final List<RaftMessage> EXAMPLES = List.of(
             new RaftMessage.VoteRequest(1, true, false, 2, 3),
             new RaftMessage.VoteResponse(4, false, true),
-            new RaftMessage.AppendRequest(
-                    5,
-                    6,
-                    7,
-                    8,
-                    9,
-                    List.of(
-                            new RaftEntry(8, 5, RaftEntry.Kind.COMMAND, 1, 2, new byte[] {1, 2}),
-                            RaftEntry.noop(9, 5))),
+            new RaftMessage.AppendRequest(5, 6, 7, 8, 9, ENTRIES),
             new RaftMessage.AppendResponse(10, 11, true, 12, 13),
-            new RaftMessage.SnapshotRequest(
-                    14,
-                    15,
-                    new SnapshotMeta(16, 17, VoterConfiguration.of(List.of("a", "ü"))),
-                    18,
-                    -25,
-                    19,
-                    new byte[] {4}),
+            new RaftMessage.SnapshotRequest(14, 15, SNAPSHOT, 18, -25, 19, new byte[] {4}),
             new RaftMessage.SnapshotResponse(20, 21, 22, 23),
             new RaftMessage.TimeoutNow(24),
             new RaftMessage.ReadmitRequest(25, 26));

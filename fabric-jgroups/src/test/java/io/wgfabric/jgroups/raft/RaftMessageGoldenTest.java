@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.wgfabric.jgroups.GoldenFiles;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,10 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Checks the wire format of every Raft message against golden files, so that managers of different versions can
- * interoperate.
- */
+/** Checks every Raft message against golden files, so that managers of different versions can interoperate. */
 class RaftMessageGoldenTest {
     private static final VoterConfiguration CONFIGURATION = VoterConfiguration.of(List.of("n1", "n2", "ü3"));
 
@@ -78,10 +74,9 @@ class RaftMessageGoldenTest {
 
     @Test
     void entryKindCodesAreStable() {
-        assertEquals(
-                List.of("NOOP 0", "COMMAND 1", "CONFIGURATION 2", "INTERNAL 3"),
-                Arrays.stream(RaftEntry.Kind.values())
-                        .map(kind -> kind + " " + kind.code())
-                        .toList());
+        List<String> codes = Stream.of(RaftEntry.Kind.values())
+                .map(kind -> kind + " " + kind.code())
+                .toList();
+        assertEquals(List.of("NOOP 0", "COMMAND 1", "CONFIGURATION 2", "INTERNAL 3"), codes);
     }
 }

@@ -59,9 +59,7 @@ final class RaftTranscriptTest {
         switch (words[1]) {
             case "found" -> {
                 List<String> voters = List.of(id.split(",", -1));
-                List<RaftEntry> log = List.of(RaftEntry.configuration(1, 1, VoterConfiguration.of(voters)));
-                voters.forEach(voter ->
-                        start(voter, new PersistentRaftState(1, null, false, SnapshotMeta.NONE, 0, 0, 0, log, 1)));
+                voters.forEach(voter -> start(voter, InMemoryRaftCluster.initialState(voters)));
             }
             case "start-empty" -> start(id, PersistentRaftState.empty());
             case "wait" -> now += Long.parseLong(id);

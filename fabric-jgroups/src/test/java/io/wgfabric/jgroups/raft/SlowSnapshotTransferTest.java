@@ -9,10 +9,7 @@ import org.junit.jupiter.api.Test;
 /** Tests snapshot transfer over links so slow that a transfer takes much longer than the interval between snapshots. */
 class SlowSnapshotTransferTest {
 
-    /**
-     * Returns a cluster that commits 50 commands and takes one 50 KB snapshot per second. A slow link carries 10 KB per
-     * second.
-     */
+    /** Returns a cluster that commits 50 commands and takes one 50 KB snapshot per second. */
     private static InMemoryRaftCluster busyCluster(long seed) {
         InMemoryRaftCluster cluster = new InMemoryRaftCluster(3, RaftSettings.defaults(), 10, seed);
         cluster.takeSnapshots(50, 50_000);
@@ -39,10 +36,7 @@ class SlowSnapshotTransferTest {
         }
     }
 
-    /**
-     * Verifies that a reconnect resets the backoff for resending snapshot chunks. The backoff keeps unacknowledged
-     * chunks from congesting a slow link.
-     */
+    /** Resending of snapshot chunks backs off to protect slow links, but a reconnect must reset the backoff. */
     @Test
     void reconnectedMemberReceivesSnapshotWithoutBackoff() {
         InMemoryRaftCluster cluster = busyCluster(3);
@@ -52,10 +46,8 @@ class SlowSnapshotTransferTest {
         // Stop taking snapshots, because a newer one would restart the transfer immediately.
         cluster.takeSnapshots(Long.MAX_VALUE, 50_000);
         cluster.run(60_000);
-        assertTrue(
-                cluster.core(cluster.leader()).baseIndex()
-                        > cluster.core(isolated).lastIndex(),
-                "the isolated member must be far enough behind to need a snapshot");
+        long leaderBase = cluster.core(cluster.leader()).baseIndex();
+        assertTrue(leaderBase > cluster.core(isolated).lastIndex(), "the isolated member must need a snapshot");
         cluster.reconnect();
         cluster.run(2_000);
         assertTrue(lag(cluster, isolated) < 20, isolated + " lags by " + lag(cluster, isolated) + " entries");
@@ -73,8 +65,7 @@ class SlowSnapshotTransferTest {
         cluster.run(3_000);
         assertEquals(base, leader.baseIndex(), "entries must be retained while the member may still return");
         cluster.run(110 * RaftSettings.defaults().electionMillis());
-        assertTrue(
-                leader.lastIndex() - leader.baseIndex() <= 110,
-                "log was not compacted: it spans " + leader.baseIndex() + ".." + leader.lastIndex());
+        long retained = leader.lastIndex() - leader.baseIndex();
+        assertTrue(retained <= 110, "log was not compacted: it has " + retained + " entries");
     }
 }

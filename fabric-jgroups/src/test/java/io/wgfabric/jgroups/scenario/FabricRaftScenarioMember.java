@@ -37,10 +37,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A Raft member for scenario tests that runs this project's Raft core and write-ahead log. Effects are executed in the
- * order that {@link RaftEffects} requires.
- */
+/** A Raft member for scenario tests that runs this project's Raft core and write-ahead log. */
 final class FabricRaftScenarioMember implements RaftScenarioMember {
     private static final RaftSettings SETTINGS = RaftSettings.defaults().withFixedTiming(300, 60);
     private static final long TICK_MILLIS = 10;
@@ -98,8 +95,6 @@ final class FabricRaftScenarioMember implements RaftScenarioMember {
         state.entries().forEach(this::recordStored);
         step(List.of());
     }
-
-    // ---- driver
 
     private void step(List<RaftEvent> events) {
         if (stepping) {
@@ -254,16 +249,9 @@ final class FabricRaftScenarioMember implements RaftScenarioMember {
         byte[] data = wal.snapshots().readChunk(chunk.meta(), chunk.offset(), CHUNK_BYTES);
         SnapshotStore.StoredSnapshot stored = wal.snapshots().latest();
         if (data != null && stored != null) {
-            send(
-                    chunk.to(),
-                    new RaftMessage.SnapshotRequest(
-                            chunk.term(),
-                            chunk.round(),
-                            chunk.meta(),
-                            chunk.size(),
-                            stored.checksum(),
-                            chunk.offset(),
-                            data));
+            RaftMessage request = new RaftMessage.SnapshotRequest(
+                    chunk.term(), chunk.round(), chunk.meta(), chunk.size(), stored.checksum(), chunk.offset(), data);
+            send(chunk.to(), request);
         }
     }
 
@@ -284,8 +272,6 @@ final class FabricRaftScenarioMember implements RaftScenarioMember {
             token.onResult().accept(machine.commands());
         }
     }
-
-    // ---- test operations
 
     @Override
     public void connect(List<String> reachable) {
@@ -316,9 +302,8 @@ final class FabricRaftScenarioMember implements RaftScenarioMember {
     @Override
     public void campaign(Consumer<Predicate<Envelope>> deliver, Runnable whileCollectingVotes) {
         long before = voteRequestsSent;
-        for (long waited = 0;
-                waited <= 2 * SETTINGS.electionMillis() && voteRequestsSent == before;
-                waited += TICK_MILLIS) {
+        long limit = 2 * SETTINGS.electionMillis();
+        for (long waited = 0; waited <= limit && voteRequestsSent == before; waited += TICK_MILLIS) {
             tick(TICK_MILLIS);
         }
         deliver.accept(envelope -> envelope.type() == MessageType.PRE_VOTE);

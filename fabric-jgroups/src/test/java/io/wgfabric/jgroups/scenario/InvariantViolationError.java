@@ -8,7 +8,6 @@ import java.util.TreeSet;
 final class InvariantViolationError extends AssertionError {
     private static final long serialVersionUID = 1;
 
-    /** The kinds of invariant violation that scenarios detect. */
     enum ViolationType {
         /** An acknowledged command is not stored on any running member, or was not applied. */
         LOST_WRITE,
@@ -28,11 +27,6 @@ final class InvariantViolationError extends AssertionError {
         HUNG_REQUEST
     }
 
-    /**
-     * A single detected violation.
-     *
-     * @param detail a human-readable explanation
-     */
     record Finding(ViolationType type, String detail) {}
 
     private final transient List<Finding> findings;

@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -95,7 +96,7 @@ final class JGroupsRaftScenarioMember implements RaftScenarioMember {
             }
         });
         raft.start();
-        raft.log(new WriteInterceptingRaftLog(raft.log(), new CrashInjector()));
+        raft.log(WriteInterceptingRaftLog.wrap(raft.log(), new CrashInjector()));
     }
 
     private void wire(Protocol... protocols) {
@@ -250,8 +251,6 @@ final class JGroupsRaftScenarioMember implements RaftScenarioMember {
         }
     }
 
-    // ---- test operations
-
     @Override
     public void connect(List<String> reachable) {
         List<Address> members = new ArrayList<>();
@@ -321,60 +320,48 @@ final class JGroupsRaftScenarioMember implements RaftScenarioMember {
     @Override
     public void propose(ScenarioClientRequest request) {
         byte[] bytes = request.command().getBytes(StandardCharsets.UTF_8);
+        submit(request, () -> redirect.setAsync(bytes, 0, bytes.length, null), error -> {
+            if (!crashed) {
+                complete(request, error, () -> cluster.onAcknowledged(request, this));
+            }
+        });
+    }
+
+    private void submit(
+            ScenarioClientRequest request,
+            Callable<CompletableFuture<byte[]>> call,
+            Consumer<@Nullable Throwable> onDone) {
         try {
-            track(request, redirect.setAsync(bytes, 0, bytes.length, null));
+            var unused = call.call().whenComplete((result, error) -> onDone.accept(error));
         } catch (Exception e) {
             request.reject(String.valueOf(e.getMessage()));
         }
         drainQueue();
     }
 
-    private void track(ScenarioClientRequest request, CompletableFuture<byte[]> future) {
-        CompletableFuture<byte[]> unused = future.whenComplete((result, error) -> {
-            if (crashed) {
-                return;
-            }
-            if (error == null) {
-                cluster.onAcknowledged(request, this);
-            } else {
-                request.reject(String.valueOf(error.getMessage()));
-            }
-        });
+    private static void complete(ScenarioClientRequest request, @Nullable Throwable error, Runnable onSuccess) {
+        if (error == null) {
+            onSuccess.run();
+        } else {
+            request.reject(String.valueOf(error.getMessage()));
+        }
     }
 
     @Override
     public void read(ScenarioClientRequest request, Consumer<List<String>> onResult) {
         byte[] bytes = READ.getBytes(StandardCharsets.UTF_8);
-        try {
-            CompletableFuture<byte[]> future = raft.getAsync(bytes, 0, bytes.length, null);
-            CompletableFuture<byte[]> unused = future.whenComplete((result, error) -> {
-                if (error == null) {
-                    onResult.accept(machine.commands());
-                } else {
-                    request.reject(String.valueOf(error.getMessage()));
-                }
-            });
-        } catch (Exception e) {
-            request.reject(String.valueOf(e.getMessage()));
-        }
-        drainQueue();
+        submit(
+                request,
+                () -> raft.getAsync(bytes, 0, bytes.length, null),
+                error -> complete(request, error, () -> onResult.accept(machine.commands())));
     }
 
     @Override
     public void changeMembership(ScenarioClientRequest request, String member, boolean add) {
-        try {
-            CompletableFuture<byte[]> future = add ? raft.addServer(member) : raft.removeServer(member);
-            CompletableFuture<byte[]> unused = future.whenComplete((result, error) -> {
-                if (error == null) {
-                    request.acknowledge();
-                } else {
-                    request.reject(String.valueOf(error.getMessage()));
-                }
-            });
-        } catch (Exception e) {
-            request.reject(String.valueOf(e.getMessage()));
-        }
-        drainQueue();
+        submit(
+                request,
+                () -> add ? raft.addServer(member) : raft.removeServer(member),
+                error -> complete(request, error, request::acknowledge));
     }
 
     @Override

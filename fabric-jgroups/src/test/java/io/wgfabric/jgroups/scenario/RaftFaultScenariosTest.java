@@ -5,92 +5,81 @@ import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests how Raft writes and reads behave under disk failures and process pauses. Section numbers refer to Ongaro's
- * dissertation.
- */
+/** Tests Raft under disk failures and process pauses. Section numbers refer to Ongaro's dissertation. */
 class RaftFaultScenariosTest extends RaftScenarioTestBase {
 
     /** Verifies that a leader halts when its disk is full, and discards the partial write (section 3.8). */
     @Test
     @Tag("host")
     void s18_partialWriteOnFullDiskIsDiscarded() throws IOException {
-        try (SmallTmpfs disk = SmallTmpfs.mount(cluster().directory("A"))) {
-            cluster().bootstrap("A", "B", "C");
-            cluster().write("one");
-            cluster().write("two");
+        try (SmallTmpfs disk = SmallTmpfs.mount(cluster.directory("A"))) {
+            cluster.bootstrap("A", "B", "C");
+            cluster.write("one");
+            cluster.write("two");
             disk.fill();
-            cluster().propose("A", "x".repeat(3 * SmallTmpfs.PAGE_BYTES));
-            cluster().deliver();
+            cluster.proposeAndDeliver("A", "x".repeat(3 * SmallTmpfs.PAGE_BYTES));
             disk.free();
-            if (cluster().isUp("A")) {
-                cluster().propose("A", "three");
-                cluster().deliver();
-                cluster().advance(1000);
-                cluster().crash("A");
+            if (cluster.isUp("A")) {
+                cluster.proposeAndDeliver("A", "three");
+                cluster.advance(1000);
+                cluster.crash("A");
             }
-            cluster().elect("B", "C");
-            cluster().restart("A");
-            cluster().verify();
-            cluster().close();
+            cluster.elect("B", "C");
+            cluster.restart("A");
+            cluster.verify();
+            cluster.close();
         }
     }
 
-    /** Verifies that a leader halts on a disk error and another member takes over (section 3.8). */
     @Test
     void s18_leaderWithFailedDiskIsReplaced() {
-        cluster().bootstrap("A", "B", "C");
-        cluster().write("one");
+        cluster.bootstrap("A", "B", "C");
+        cluster.write("one");
         // Interrupting the thread closes the file channel, so this write and all later ones fail.
-        cluster().member("A").beforeAppend(() -> Thread.currentThread().interrupt());
-        cluster().propose("A", "two");
+        cluster.member("A").beforeAppend(() -> Thread.currentThread().interrupt());
+        cluster.propose("A", "two");
         Thread.interrupted();
-        cluster().deliver();
-        cluster().expectProgress("three");
-        if (!cluster().isUp("A")) {
-            cluster().restart("A");
+        cluster.deliver();
+        cluster.expectProgress("three");
+        if (!cluster.isUp("A")) {
+            cluster.restart("A");
         }
-        cluster().verify();
+        cluster.verify();
     }
 
-    /**
-     * Verifies that a leader that was paused serves no stale reads. It serves a read only after its leadership has been
-     * reconfirmed, and the read commits nothing (section 6.4).
-     */
+    /** A leader serves a read only after a quorum has reconfirmed its leadership (section 6.4). */
     @Test
     void s19_pausedLeaderServesNoStaleReads() {
-        cluster().bootstrap("A", "B", "C");
-        cluster().write("before");
-        cluster().hold("A", ANY, MessageType.APPEND);
-        cluster().propose("A", "cut off");
-        cluster().deliver();
-        cluster().pause("A");
-        cluster().elect("B", "C");
+        cluster.bootstrap("A", "B", "C");
+        cluster.write("before");
+        cluster.hold("A", ANY, MessageType.APPEND);
+        cluster.proposeAndDeliver("A", "cut off");
+        cluster.pause("A");
+        cluster.elect("B", "C");
         for (int i = 0; i < 10; i++) {
-            cluster().write("second " + i);
-            cluster().advance(1000);
+            cluster.write("second " + i);
+            cluster.advance(1000);
         }
-        cluster().resume("A");
-        cluster().read("A");
-        cluster().stopHolding();
-        cluster().release("A", ANY);
-        cluster().advance(1000);
-        cluster().verify();
+        cluster.resume("A");
+        cluster.read("A");
+        cluster.stopHolding();
+        cluster.release("A", ANY);
+        cluster.advance(1000);
+        cluster.verify();
     }
 
-    /** Verifies that a read on a leader without a quorum does not acknowledge pending writes (section 6.4). */
     @Test
     void t01_readWithoutQuorumAcknowledgesNoWrite() {
-        cluster().bootstrap("A", "B", "C");
-        cluster().crash("B");
-        cluster().crash("C");
-        cluster().propose("A", "alone");
-        cluster().read("A");
-        cluster().deliver();
-        cluster().crash("A");
-        cluster().restart("B");
-        cluster().restart("C");
-        cluster().elect("B", "C");
-        cluster().verify();
+        cluster.bootstrap("A", "B", "C");
+        cluster.crash("B");
+        cluster.crash("C");
+        cluster.propose("A", "alone");
+        cluster.read("A");
+        cluster.deliver();
+        cluster.crash("A");
+        cluster.restart("B");
+        cluster.restart("C");
+        cluster.elect("B", "C");
+        cluster.verify();
     }
 }

@@ -1,5 +1,10 @@
 package io.wgfabric.jgroups.scenario;
 
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.DIVERGED;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.MINORITY_COMMIT;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.STALE_READ;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.TWO_LEADERS;
+
 import io.wgfabric.jgroups.scenario.InvariantViolationError.Finding;
 import io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType;
 import java.util.ArrayList;
@@ -9,10 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Records client acknowledgments and member actions, and checks them against the Raft safety properties (dissertation
- * figure 3.2).
- */
+/** Checks client acknowledgments and member actions against Raft's safety properties (dissertation figure 3.2). */
 final class RaftInvariantChecker {
     private final Map<Long, String> leaders = new HashMap<>();
     private final List<String> history = new ArrayList<>();
@@ -30,38 +32,27 @@ final class RaftInvariantChecker {
     void onLeaderElected(String member, long term) {
         String other = leaders.putIfAbsent(term, member);
         if (other != null && !other.equals(member)) {
-            report(ViolationType.TWO_LEADERS, other + " and " + member + " were both leader in term " + term);
+            report(TWO_LEADERS, other + " and " + member + " were both leader in term " + term);
         }
     }
 
-    /**
-     * Checks Raft's State Machine Safety property: all members apply the same command at each position. The position
-     * counts only commands, not other log entries.
-     */
+    /** Checks State Machine Safety: all members apply the same command at each position. */
     void onApplied(String member, int position, String command) {
         if (position == history.size()) {
             history.add(command);
         } else if (position > history.size() || !history.get(position).equals(command)) {
             String expected = position < history.size() ? history.get(position) : "nothing";
-            report(
-                    ViolationType.DIVERGED,
-                    member + " applied '" + command + "' at a position where another member applied '" + expected
-                            + "'");
+            report(DIVERGED, member + " applied '" + command + "' where another member applied '" + expected + "'");
         }
     }
 
-    /**
-     * Checks that an acknowledged command is stored on a quorum.
-     *
-     * @param stored the number of voters that have it on disk
-     */
+    /** Checks that a quorum of the voters has an acknowledged command on disk. */
     void onAcknowledged(String command, long stored, int voters) {
         acknowledged.add(command);
         if (stored <= voters / 2) {
             report(
-                    ViolationType.MINORITY_COMMIT,
-                    "command '" + command + "' was acknowledged while stored on only " + stored + " of " + voters
-                            + " voters");
+                    MINORITY_COMMIT,
+                    "'" + command + "' was acknowledged with only " + stored + " of " + voters + " voters");
         }
     }
 
@@ -69,14 +60,13 @@ final class RaftInvariantChecker {
         for (String command : acknowledgedBefore) {
             if (!observed.contains(command)) {
                 report(
-                        ViolationType.STALE_READ,
-                        "read on " + member + " returned " + observed + ", missing acknowledged command '" + command
-                                + "'");
+                        STALE_READ,
+                        "read on " + member + " returned " + observed + ", without acknowledged '" + command + "'");
             }
         }
     }
 
-    Set<String> onAcknowledged() {
+    Set<String> acknowledged() {
         return Set.copyOf(acknowledged);
     }
 

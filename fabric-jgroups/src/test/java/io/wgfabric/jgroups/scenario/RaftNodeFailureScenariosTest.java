@@ -12,10 +12,9 @@ import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.log.ReplicatedLogException.Outcome;
 import io.wgfabric.jgroups.JGroupsLog;
+import io.wgfabric.jgroups.LoopbackMembers;
 import io.wgfabric.jgroups.RaftMemberProcess;
 import io.wgfabric.jgroups.RecordingReplica;
-import io.wgfabric.jgroups.TestPorts;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,29 +28,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the layers above the Raft core (threads, forwarding, halting) with complete members on the loopback address.
- */
+/** Tests the layers above the Raft core (threads, forwarding, halting) with complete members on loopback. */
 class RaftNodeFailureScenariosTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int COMMANDS = 300;
 
-    private final String cluster = "live-" + Long.toHexString(System.nanoTime());
-    private final List<InetSocketAddress> addresses =
-            List.of(TestPorts.allocate(), TestPorts.allocate(), TestPorts.allocate());
+    private final LoopbackMembers members = LoopbackMembers.allocate("live");
 
     private JGroupsLog startMember(String id, Path directory, RecordingReplica replica) {
-        JGroupsLog.Builder builder = JGroupsLog.builder()
-                .cluster(cluster)
-                .self(id)
-                .bind(addresses.get(id.charAt(0) - 'a'))
-                .directory(directory.resolve(id))
-                .members(() -> addresses)
-                .plaintext();
-        if (id.equals("a")) {
-            builder.bootstrap();
-        }
-        JGroupsLog log = builder.build();
+        JGroupsLog log = members.newLog(id, directory);
         log.start(replica);
         return log;
     }
@@ -64,10 +49,6 @@ class RaftNodeFailureScenariosTest {
         return stage.toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
-    /**
-     * Verifies that a leader whose disk is full halts and that the other members elect a new leader. The caller of the
-     * write that failed gets an unknown outcome.
-     */
     @Test
     @Tag("host")
     void s18_leaderWithFullDiskHaltsAndRecoversConsistently(@TempDir Path directory) throws Exception {
@@ -85,10 +66,8 @@ class RaftNodeFailureScenariosTest {
                 disk.fill();
                 ExecutionException failure = assertThrows(
                         ExecutionException.class, () -> get(a.append(new byte[3 * SmallTmpfs.PAGE_BYTES], TIMEOUT)));
-                assertSame(
-                        Outcome.UNKNOWN,
-                        assertInstanceOf(ReplicatedLogException.class, failure.getCause())
-                                .outcome());
+                ReplicatedLogException cause = assertInstanceOf(ReplicatedLogException.class, failure.getCause());
+                assertSame(Outcome.UNKNOWN, cause.outcome());
                 await().atMost(TIMEOUT).until(() -> replicaOfA.haltCause() != null);
                 assertSame(RaftMemberStatus.Role.HALTED, a.status().role());
                 get(b.append("two".getBytes(UTF_8), TIMEOUT));
@@ -103,16 +82,11 @@ class RaftNodeFailureScenariosTest {
         }
     }
 
-    /**
-     * Verifies that commands forwarded to a leader that crashes all complete, and none is applied twice. They keep
-     * their identity across leaders.
-     */
     @Test
     void s20_forwardedCommandsCompleteAtMostOnceAfterLeaderCrash(@TempDir Path directory) throws Exception {
         RecordingReplica replicaOfB = new RecordingReplica();
         RecordingReplica replicaOfC = new RecordingReplica();
-        try (RaftMemberProcess a = RaftMemberProcess.start(
-                        cluster, "a", addresses.get(0), directory.resolve("a"), true, addresses);
+        try (RaftMemberProcess a = members.startProcess("a", directory);
                 JGroupsLog b = startMember("b", directory, replicaOfB);
                 JGroupsLog c = startMember("c", directory, replicaOfC)) {
             awaitLeader(b, "a");
@@ -138,16 +112,13 @@ class RaftNodeFailureScenariosTest {
             List<String> applied = replicaOfC.commands();
             assertEquals(replicaOfB.commands(), applied);
             assertTrue(applied.containsAll(acknowledged));
-            assertTrue(
-                    acknowledged.size() > COMMANDS / 2,
-                    "too few commands acknowledged after failover: " + acknowledged.size());
+            assertTrue(acknowledged.size() > COMMANDS / 2, "too few commands acknowledged: " + acknowledged.size());
             for (String command : applied) {
                 assertEquals(1, Collections.frequency(applied, command), command);
             }
         }
     }
 
-    /** Waits for a request to complete and returns whether it succeeded. */
     private static boolean hasSucceeded(CompletableFuture<byte[]> future) throws Exception {
         try {
             get(future);

@@ -1,7 +1,13 @@
 package io.wgfabric.jgroups.scenario;
 
-import io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.DELETED_ENTRY;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.DIVERGED;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.HUNG_REQUEST;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.LOST_WRITE;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.NO_PROGRESS;
+
 import io.wgfabric.jgroups.scenario.RaftScenarioNetwork.Envelope;
+import io.wgfabric.jgroups.scenario.RaftScenarioNetwork.MessageType;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -12,22 +18,18 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single-threaded Raft cluster in which the test controls all messages, disks and clocks. It is independent of the
- * Raft implementation; an {@link RaftInvariantChecker} records every acknowledgment and checks the invariants at the end.
+ * A single-threaded Raft cluster in which the test controls all messages, disks and clocks. It works with any Raft
+ * implementation, and a {@link RaftInvariantChecker} checks the invariants.
  */
 final class RaftScenarioCluster implements AutoCloseable {
 
-    /** Creates and starts cluster members. */
     interface MemberFactory {
-        /**
-         * Starts a member.
-         *
-         * @param voters the current voters, for a new member; a list of only its own ID bootstraps a cluster
-         */
+        /** Starts a member, given the current voters; a list of only its own ID bootstraps a cluster. */
         RaftScenarioMember start(String id, Path directory, List<String> voters, RaftScenarioCluster cluster)
                 throws Exception;
     }
@@ -73,8 +75,6 @@ final class RaftScenarioCluster implements AutoCloseable {
     RaftScenarioMember member(String id) {
         return Objects.requireNonNull(running.get(id), "member " + id + " is not running");
     }
-
-    // ---- members
 
     /** Bootstraps the first member, waits until it is the leader, and adds the others as voters. */
     void bootstrap(String first, String... others) {
@@ -131,6 +131,12 @@ final class RaftScenarioCluster implements AutoCloseable {
         markCrashed(id, member(id));
     }
 
+    void crashIfUp(String id) {
+        if (isUp(id)) {
+            crash(id);
+        }
+    }
+
     private void markCrashed(String id, RaftScenarioMember member) {
         crashedDisks.put(id, member.storedCommands());
         member.crash();
@@ -139,7 +145,6 @@ final class RaftScenarioCluster implements AutoCloseable {
         connected.remove(id);
     }
 
-    /** Restarts a member with its existing disk. */
     void restart(String id) {
         boot(id, List.of());
     }
@@ -157,9 +162,7 @@ final class RaftScenarioCluster implements AutoCloseable {
         paused.remove(id);
     }
 
-    // ---- network
-
-    void hold(String from, String to, RaftScenarioNetwork.MessageType... kinds) {
+    void hold(String from, String to, MessageType... kinds) {
         network.hold(from, to, kinds);
     }
 
@@ -168,20 +171,25 @@ final class RaftScenarioCluster implements AutoCloseable {
     }
 
     /** Delivers the matching messages that the test was holding back, but not the messages that they trigger. */
-    void release(String from, String to, RaftScenarioNetwork.MessageType... kinds) {
+    void release(String from, String to, MessageType... kinds) {
         network.removeHeld(from, to, kinds).forEach(this::deliverNow);
     }
 
     /** Delivers the oldest matching message that the test was holding back. */
-    void releaseFirst(String from, String to, RaftScenarioNetwork.MessageType... kinds) {
+    void releaseFirst(String from, String to, MessageType... kinds) {
         List<Envelope> all = network.removeHeld(from, to, kinds);
         network.putBack(all.subList(1, all.size()));
         deliverNow(all.get(0));
     }
 
-    /** Drops the matching messages that the test was holding back. */
-    void dropHeld(String from, String to, RaftScenarioNetwork.MessageType... kinds) {
+    void dropHeld(String from, String to, MessageType... kinds) {
         network.removeHeld(from, to, kinds);
+    }
+
+    /** Stops holding back messages, and drops those that were held. */
+    void dropAllHeld() {
+        stopHolding();
+        dropHeld(RaftScenarioNetwork.ANY, RaftScenarioNetwork.ANY);
     }
 
     /** Partitions the network between these members and all others. */
@@ -215,24 +223,18 @@ final class RaftScenarioCluster implements AutoCloseable {
     }
 
     private void connect(String id, List<String> reachable) {
-        RaftScenarioMember member = running.get(id);
-        if (member != null && !paused.contains(id) && !reachable.equals(connected.put(id, reachable))) {
-            runOnMember(id, member, () -> member.connect(reachable));
+        if (isUp(id) && !paused.contains(id) && !reachable.equals(connected.put(id, reachable))) {
+            runOn(id, target -> target.connect(reachable));
         }
     }
-
-    // ---- time
 
     /** Advances time on all running members and delivers the messages that are not held. */
     void advance(long millis) {
         for (long elapsed = 0; elapsed < millis; elapsed += TICK_MILLIS) {
             updateViews();
-            for (Map.Entry<String, RaftScenarioMember> entry : List.copyOf(running.entrySet())) {
-                if (running.containsKey(entry.getKey()) && !paused.contains(entry.getKey())) {
-                    runOnMember(
-                            entry.getKey(),
-                            entry.getValue(),
-                            () -> entry.getValue().tick(TICK_MILLIS));
+            for (String id : List.copyOf(running.keySet())) {
+                if (isUp(id) && !paused.contains(id)) {
+                    runOn(id, member -> member.tick(TICK_MILLIS));
                 }
             }
             deliver();
@@ -255,16 +257,16 @@ final class RaftScenarioCluster implements AutoCloseable {
     }
 
     private void deliverNow(Envelope envelope) {
-        RaftScenarioMember member = running.get(envelope.to());
-        if (member != null) {
-            runOnMember(envelope.to(), member, () -> member.receive(envelope));
+        if (isUp(envelope.to())) {
+            runOn(envelope.to(), member -> member.receive(envelope));
         }
     }
 
     /** Runs an action on a member. If the member crashes in it, the member is marked as down and the test continues. */
-    private void runOnMember(String id, RaftScenarioMember member, Runnable action) {
+    private void runOn(String id, Consumer<RaftScenarioMember> action) {
+        RaftScenarioMember member = member(id);
         try {
-            action.run();
+            action.accept(member);
         } catch (SimulatedCrash crash) {
             if (running.get(id) == member) {
                 markCrashed(id, member);
@@ -280,21 +282,12 @@ final class RaftScenarioCluster implements AutoCloseable {
         return condition.getAsBoolean();
     }
 
-    // ---- elections
-
-    /**
-     * Runs an election among only the given members, with the first of them as the candidate. Returns the elected
-     * leader, or null.
-     */
+    /** Runs an election among only these members, with the first as the candidate, and returns the winner. */
     @Nullable String elect(String... group) {
         return elect(() -> {}, group);
     }
 
-    /**
-     * Runs an election among the given members, and calls a hook while the votes are in flight.
-     *
-     * @param whileCollectingVotes runs once, after votes have been requested and before any arrives
-     */
+    /** Runs an election among these members, and calls a hook once while the first votes are in flight. */
     @Nullable String elect(Runnable whileCollectingVotes, String... group) {
         String elected = campaign(whileCollectingVotes, group);
         for (int round = 1; round < MAX_ELECTION_ROUNDS && elected == null; round++) {
@@ -303,7 +296,6 @@ final class RaftScenarioCluster implements AutoCloseable {
         return elected;
     }
 
-    /** Runs a single election round. */
     @Nullable String campaign(Runnable whileCollectingVotes, String... group) {
         List<String> electors = Arrays.asList(group);
         moveToFrontOfView(group);
@@ -315,11 +307,9 @@ final class RaftScenarioCluster implements AutoCloseable {
         present.stream().skip(1).forEach(id -> member(id).expireLeaderLease());
         Predicate<Envelope> withinGroup =
                 envelope -> electors.contains(envelope.from()) && electors.contains(envelope.to());
-        RaftScenarioMember first = member(group[0]);
-        runOnMember(
+        runOn(
                 group[0],
-                first,
-                () -> first.campaign(filter -> deliver(withinGroup.and(filter)), () -> {
+                candidate -> candidate.campaign(filter -> deliver(withinGroup.and(filter)), () -> {
                     whileCollectingVotes.run();
                     deliver(withinGroup);
                 }));
@@ -334,10 +324,7 @@ final class RaftScenarioCluster implements AutoCloseable {
         return null;
     }
 
-    /**
-     * Moves the given members to the front of every JGroups membership list (view). Any order is possible after
-     * partitions merge.
-     */
+    /** Moves these members to the front of every JGroups membership list, as a merge of partitions may do. */
     void moveToFrontOfView(String... first) {
         List<String> front = Arrays.asList(first);
         viewOrder.removeAll(front);
@@ -357,13 +344,16 @@ final class RaftScenarioCluster implements AutoCloseable {
         return leader;
     }
 
-    // ---- clients
-
     /** Proposes a command on one member, without delivering any messages. */
     ScenarioClientRequest propose(String id, String command) {
         ScenarioClientRequest request = new ScenarioClientRequest(command);
-        RaftScenarioMember member = member(id);
-        runOnMember(id, member, () -> member.propose(request));
+        runOn(id, member -> member.propose(request));
+        return request;
+    }
+
+    ScenarioClientRequest proposeAndDeliver(String id, String command) {
+        ScenarioClientRequest request = propose(id, command);
+        deliver();
         return request;
     }
 
@@ -374,8 +364,7 @@ final class RaftScenarioCluster implements AutoCloseable {
         runUntil(() -> {
             String leader = leader();
             if (last[0].isDone() && !last[0].isAcknowledged() && leader != null) {
-                last[0] = propose(leader, command);
-                deliver();
+                last[0] = proposeAndDeliver(leader, command);
             }
             return last[0].isAcknowledged();
         });
@@ -385,12 +374,10 @@ final class RaftScenarioCluster implements AutoCloseable {
     /** Starts a linearizable read on one member, which must observe every command acknowledged so far. */
     ScenarioClientRequest read(String id) {
         ScenarioClientRequest request = new ScenarioClientRequest("read on " + id);
-        Set<String> acknowledged = checker.onAcknowledged();
-        RaftScenarioMember member = member(id);
-        runOnMember(
+        Set<String> acknowledged = checker.acknowledged();
+        runOn(
                 id,
-                member,
-                () -> member.read(request, observed -> {
+                member -> member.read(request, observed -> {
                     checker.onRead(id, acknowledged, observed);
                     request.acknowledge();
                 }));
@@ -399,15 +386,13 @@ final class RaftScenarioCluster implements AutoCloseable {
 
     ScenarioClientRequest changeMembership(String id, String member, boolean add) {
         ScenarioClientRequest request = new ScenarioClientRequest((add ? "add " : "remove ") + member);
-        RaftScenarioMember target = member(id);
-        runOnMember(id, target, () -> target.changeMembership(request, member, add));
+        runOn(id, target -> target.changeMembership(request, member, add));
         return request;
     }
 
     ScenarioClientRequest leave(String id) {
         ScenarioClientRequest request = new ScenarioClientRequest("leave " + id);
-        RaftScenarioMember member = member(id);
-        runOnMember(id, member, () -> member.leave(request));
+        runOn(id, member -> member.leave(request));
         return request;
     }
 
@@ -427,50 +412,41 @@ final class RaftScenarioCluster implements AutoCloseable {
         return member != null ? member.storedCommands() : crashedDisks.getOrDefault(id, Set.of());
     }
 
-    // ---- verification
-
     /** Checks that a follower still stores the commands that it acknowledged. */
     void expectStored(String id, ScenarioClientRequest... acknowledged) {
         for (ScenarioClientRequest request : acknowledged) {
             if (!storedCommands(id).contains(request.command())) {
-                checker.report(ViolationType.DELETED_ENTRY, "member " + id + " lost a stored command: " + request);
+                checker.report(DELETED_ENTRY, "member " + id + " lost a stored command: " + request);
             }
         }
     }
 
     void expectReplicating(String id) {
         if (member(id).appliedCommands().isEmpty()) {
-            checker.report(ViolationType.NO_PROGRESS, "member " + id + " has not applied any command");
+            checker.report(NO_PROGRESS, "member " + id + " has not applied any command");
         }
     }
 
     void expectDone(ScenarioClientRequest request) {
         if (!request.isDone()) {
-            checker.report(ViolationType.HUNG_REQUEST, request.toString());
+            checker.report(HUNG_REQUEST, request.toString());
         }
     }
 
     void expectProgress(String command) {
         if (!write(command).isAcknowledged()) {
-            checker.report(
-                    ViolationType.NO_PROGRESS,
-                    "command '" + command + "' was not acknowledged within " + TIMEOUT_MILLIS + " ms");
+            checker.report(NO_PROGRESS, "'" + command + "' was not acknowledged within " + TIMEOUT_MILLIS + " ms");
         }
     }
 
-    /**
-     * Heals the network and checks all invariants: acknowledged commands survive, all members apply the same sequence,
-     * and the cluster makes progress.
-     */
+    /** Heals the network, then checks that no acknowledged command is lost, replicas agree and writes succeed. */
     void verify() {
         stopHolding();
         heal();
         advance(3000);
-        for (String command : checker.onAcknowledged()) {
+        for (String command : checker.acknowledged()) {
             if (running.keySet().stream().noneMatch(id -> storedCommands(id).contains(command))) {
-                checker.report(
-                        ViolationType.LOST_WRITE,
-                        "acknowledged command '" + command + "' is not stored on any of " + running.keySet());
+                checker.report(LOST_WRITE, "acknowledged '" + command + "' is stored on none of " + running.keySet());
             }
         }
         expectProgress("final write");
@@ -478,19 +454,16 @@ final class RaftScenarioCluster implements AutoCloseable {
         String leader = leader();
         if (leader != null) {
             List<String> state = member(leader).appliedCommands();
-            for (String command : checker.onAcknowledged()) {
+            for (String command : checker.acknowledged()) {
                 if (state.stream().filter(command::equals).count() != 1) {
-                    checker.report(
-                            ViolationType.LOST_WRITE,
-                            "leader " + leader + " did not apply '" + command + "' exactly once: " + state);
+                    checker.report(LOST_WRITE, leader + " did not apply '" + command + "' exactly once: " + state);
                 }
             }
             for (String id : running.keySet()) {
-                if (!member(id).appliedCommands().equals(state)) {
+                List<String> applied = member(id).appliedCommands();
+                if (!applied.equals(state)) {
                     checker.report(
-                            ViolationType.DIVERGED,
-                            "member " + id + " applied " + member(id).appliedCommands() + ", but leader " + leader
-                                    + " applied " + state);
+                            DIVERGED, id + " applied " + applied + ", but leader " + leader + " applied " + state);
                 }
             }
         }

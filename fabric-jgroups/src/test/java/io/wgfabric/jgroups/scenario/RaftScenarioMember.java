@@ -13,11 +13,7 @@ import java.util.function.Predicate;
  */
 interface RaftScenarioMember {
 
-    /**
-     * Tells this member which members it can currently reach.
-     *
-     * @param reachable the reachable members, including this one, oldest first
-     */
+    /** Tells this member which members it can currently reach, including itself, oldest first. */
     void connect(List<String> reachable);
 
     void receive(Envelope envelope);
@@ -42,7 +38,6 @@ interface RaftScenarioMember {
     /** Proposes a command on this member only. */
     void propose(ScenarioClientRequest request);
 
-    /** Starts a linearizable read. */
     void read(ScenarioClientRequest request, Consumer<List<String>> onResult);
 
     void changeMembership(ScenarioClientRequest request, String member, boolean add);
@@ -50,7 +45,6 @@ interface RaftScenarioMember {
     /** Removes this member from the voters, using the implementation's documented procedure. */
     void leave(ScenarioClientRequest request);
 
-    /** Takes a snapshot and compacts the log up to it. */
     void snapshot();
 
     List<String> appliedCommands();

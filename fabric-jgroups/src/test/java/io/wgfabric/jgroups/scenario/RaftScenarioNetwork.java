@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 final class RaftScenarioNetwork {
     static final String ANY = "*";
 
-    /** The message categories by which a test selects messages. */
     enum MessageType {
         PRE_VOTE,
         VOTE_REQUEST,

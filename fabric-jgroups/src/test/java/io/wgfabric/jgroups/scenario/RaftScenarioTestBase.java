@@ -16,7 +16,9 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class RaftScenarioTestBase {
     static final String ANY = RaftScenarioNetwork.ANY;
 
-    private @Nullable RaftScenarioCluster cluster;
+    @SuppressWarnings("NullAway.Init")
+    RaftScenarioCluster cluster;
+
     private @Nullable Path directory;
     private RaftScenarioCluster.@Nullable MemberFactory memberFactory;
 
@@ -31,7 +33,7 @@ abstract class RaftScenarioTestBase {
 
     @AfterEach
     void tearDown() {
-        cluster().close();
+        cluster.close();
     }
 
     void init(Path root, RaftScenarioCluster.MemberFactory factory) {
@@ -40,14 +42,9 @@ abstract class RaftScenarioTestBase {
         cluster = new RaftScenarioCluster(root, factory);
     }
 
-    /** Replaces the current cluster with a new one. */
     void resetCluster(int run) {
         tearDown();
         cluster = new RaftScenarioCluster(
                 Objects.requireNonNull(directory).resolve("again" + run), Objects.requireNonNull(memberFactory));
-    }
-
-    RaftScenarioCluster cluster() {
-        return Objects.requireNonNull(cluster);
     }
 }

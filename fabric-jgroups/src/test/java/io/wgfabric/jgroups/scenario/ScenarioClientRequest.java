@@ -20,7 +20,6 @@ final class ScenarioClientRequest {
         return acknowledged;
     }
 
-    /** Returns whether the request has been acknowledged or rejected. */
     boolean isDone() {
         return acknowledged || rejectReason != null;
     }

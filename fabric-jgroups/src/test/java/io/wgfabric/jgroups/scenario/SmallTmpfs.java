@@ -6,9 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A small tmpfs mount for disk-full tests. Requires root with permission to mount, like the network interface tests.
- */
+/** A small tmpfs mount for disk-full tests. Requires root. */
 final class SmallTmpfs implements AutoCloseable {
     static final int PAGE_BYTES = 4096;
     private static final String SIZE = "512k";
@@ -38,7 +36,6 @@ final class SmallTmpfs implements AutoCloseable {
         }
     }
 
-    /** Fills all remaining space. */
     void fill() throws IOException {
         try (OutputStream out = Files.newOutputStream(filler())) {
             for (int i = 0; i < 1000; i++) {

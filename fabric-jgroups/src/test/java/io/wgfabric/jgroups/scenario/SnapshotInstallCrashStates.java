@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -38,10 +39,7 @@ final class SnapshotInstallCrashStates {
         return contents;
     }
 
-    /**
-     * Returns the number of directory states that a crash during the snapshot installation can leave. Call after the
-     * installation.
-     */
+    /** Returns the number of states that a crash can leave the directory in. Call after the installation. */
     int stateCount() throws IOException {
         return intermediateStates().size();
     }
@@ -68,20 +66,17 @@ final class SnapshotInstallCrashStates {
             current.put(name, content);
             states.add(new TreeMap<>(current));
             if (name.endsWith(SNAPSHOT_SUFFIX)) {
-                deleteObsolete(current, after, SNAPSHOT_SUFFIX, states);
+                deleteObsolete(current, after.keySet(), SNAPSHOT_SUFFIX, states);
             }
         }
-        deleteObsolete(current, after, "", states);
+        deleteObsolete(current, after.keySet(), "", states);
         return states;
     }
 
     private static void deleteObsolete(
-            SortedMap<String, byte[]> current,
-            SortedMap<String, byte[]> after,
-            String suffix,
-            List<Map<String, byte[]>> states) {
+            Map<String, byte[]> current, Set<String> kept, String suffix, List<Map<String, byte[]>> states) {
         for (String name : List.copyOf(current.keySet())) {
-            if (name.endsWith(suffix) && !after.containsKey(name)) {
+            if (name.endsWith(suffix) && !kept.contains(name)) {
                 current.remove(name);
                 states.add(new TreeMap<>(current));
             }

@@ -36,11 +36,7 @@ final class TestDrivenElectionProtocol extends ELECTION {
         return this;
     }
 
-    /**
-     * Runs one iteration of the voting loop, if it is active.
-     *
-     * @param hook runs while votes are being collected
-     */
+    /** Runs one iteration of the voting loop, if it is active, and calls the hook while votes are in flight. */
     void runRound(Runnable hook) {
         if (voting && stopRequested && (!isMajorityAvailable() || raft.leader() != null)) {
             voting = false; // mirrors the check at the start of runVotingProcess()

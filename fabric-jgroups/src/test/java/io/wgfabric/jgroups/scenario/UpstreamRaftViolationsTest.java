@@ -1,5 +1,13 @@
 package io.wgfabric.jgroups.scenario;
 
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.DELETED_ENTRY;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.DIVERGED;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.HUNG_REQUEST;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.LOST_WRITE;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.MINORITY_COMMIT;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.NO_PROGRESS;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.STALE_READ;
+import static io.wgfabric.jgroups.scenario.InvariantViolationError.ViolationType.TWO_LEADERS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -26,46 +34,39 @@ class UpstreamRaftViolationsTest {
     @TestFactory
     Stream<DynamicTest> upstreamViolatesExpectedInvariants(
             @TempDir(factory = TmpfsTempDirFactory.class) Path directory) {
-        Class<? extends RaftScenarioTestBase> elections = ElectionScenariosTest.class;
-        Class<? extends RaftScenarioTestBase> logs = LogRepairScenariosTest.class;
-        Class<? extends RaftScenarioTestBase> snapshots = SnapshotScenariosTest.class;
-        Class<? extends RaftScenarioTestBase> membership = MembershipScenariosTest.class;
-        Class<? extends RaftScenarioTestBase> faults = RaftFaultScenariosTest.class;
+        var elections = ElectionScenariosTest.class;
+        var logs = LogRepairScenariosTest.class;
+        var snapshots = SnapshotScenariosTest.class;
+        var membership = MembershipScenariosTest.class;
+        var faults = RaftFaultScenariosTest.class;
         return Stream.of(
-                expectViolations(
-                        directory,
-                        elections,
-                        "s01",
-                        ViolationType.TWO_LEADERS,
-                        ViolationType.MINORITY_COMMIT,
-                        ViolationType.DIVERGED),
-                expectViolations(directory, elections, "s03", ViolationType.TWO_LEADERS),
-                expectViolations(directory, elections, "s04", ViolationType.LOST_WRITE),
-                expectViolations(directory, elections, "s05", ViolationType.TWO_LEADERS),
-                expectViolations(directory, elections, "s06", ViolationType.LOST_WRITE, ViolationType.DIVERGED),
-                expectViolations(directory, logs, "s07", ViolationType.DIVERGED),
-                expectViolations(directory, logs, "s08", ViolationType.LOST_WRITE, ViolationType.MINORITY_COMMIT),
-                expectViolations(directory, logs, "s09", ViolationType.DIVERGED),
-                expectViolations(directory, logs, "s10", ViolationType.LOST_WRITE, ViolationType.MINORITY_COMMIT),
-                expectViolations(directory, snapshots, "s11", ViolationType.DELETED_ENTRY),
-                expectViolations(directory, snapshots, "s12", ViolationType.LOST_WRITE),
-                expectViolations(directory, snapshots, "s13", ViolationType.DIVERGED),
-                expectViolations(directory, membership, "s14", ViolationType.MINORITY_COMMIT),
-                expectViolations(directory, membership, "s15", ViolationType.LOST_WRITE, ViolationType.DIVERGED),
-                expectViolations(directory, membership, "s16", ViolationType.NO_PROGRESS),
-                expectViolations(directory, elections, "s17", ViolationType.NO_PROGRESS),
-                expectViolations(directory, faults, "s18_leaderWithFailedDisk", ViolationType.NO_PROGRESS),
-                expectViolations(directory, faults, "s19", ViolationType.STALE_READ, ViolationType.MINORITY_COMMIT),
-                expectViolations(directory, faults, "t01", ViolationType.LOST_WRITE, ViolationType.MINORITY_COMMIT),
-                expectViolations(directory, snapshots, "t02", ViolationType.LOST_WRITE),
-                expectViolations(directory, membership, "t06", ViolationType.NO_PROGRESS));
+                expectViolations(directory, elections, "s01", TWO_LEADERS, MINORITY_COMMIT, DIVERGED),
+                expectViolations(directory, elections, "s03", TWO_LEADERS),
+                expectViolations(directory, elections, "s04", LOST_WRITE),
+                expectViolations(directory, elections, "s05", TWO_LEADERS),
+                expectViolations(directory, elections, "s06", LOST_WRITE, DIVERGED),
+                expectViolations(directory, logs, "s07", DIVERGED),
+                expectViolations(directory, logs, "s08", LOST_WRITE, MINORITY_COMMIT),
+                expectViolations(directory, logs, "s09", DIVERGED),
+                expectViolations(directory, logs, "s10", LOST_WRITE, MINORITY_COMMIT),
+                expectViolations(directory, snapshots, "s11", DELETED_ENTRY),
+                expectViolations(directory, snapshots, "s12", LOST_WRITE),
+                expectViolations(directory, snapshots, "s13", DIVERGED),
+                expectViolations(directory, membership, "s14", MINORITY_COMMIT),
+                expectViolations(directory, membership, "s15", LOST_WRITE, DIVERGED),
+                expectViolations(directory, membership, "s16", NO_PROGRESS),
+                expectViolations(directory, elections, "s17", NO_PROGRESS),
+                expectViolations(directory, faults, "s18_leaderWithFailedDisk", NO_PROGRESS),
+                expectViolations(directory, faults, "s19", STALE_READ, MINORITY_COMMIT),
+                expectViolations(directory, faults, "t01", LOST_WRITE, MINORITY_COMMIT),
+                expectViolations(directory, snapshots, "t02", LOST_WRITE),
+                expectViolations(directory, membership, "t06", NO_PROGRESS));
     }
 
     @TestFactory
     @Tag("host")
     DynamicTest upstreamDivergesOnFullDisk(@TempDir(factory = TmpfsTempDirFactory.class) Path directory) {
-        return expectViolations(
-                directory, RaftFaultScenariosTest.class, "s18_partialWriteOnFullDisk", ViolationType.DIVERGED);
+        return expectViolations(directory, RaftFaultScenariosTest.class, "s18_partialWriteOnFullDisk", DIVERGED);
     }
 
     private static DynamicTest expectViolations(
@@ -90,8 +91,8 @@ class UpstreamRaftViolationsTest {
     private static InvariantViolationError runScenario(RaftScenarioTestBase instance, Method scenario)
             throws Throwable {
         PrintStream err = System.err;
-        System.setErr(new PrintStream(
-                OutputStream.nullOutputStream())); // jgroups-raft prints the exceptions that it swallows
+        // jgroups-raft prints the exceptions that it swallows.
+        System.setErr(new PrintStream(OutputStream.nullOutputStream()));
         try {
             scenario.invoke(instance);
         } catch (InvocationTargetException thrown) {
@@ -105,7 +106,6 @@ class UpstreamRaftViolationsTest {
         throw new AssertionError("expected upstream jgroups-raft to violate an invariant, but it passed");
     }
 
-    /** Verifies that in jgroups-raft, a request forwarded to a leader that then crashes never completes. */
     @Test
     void s20_forwardedRequestHangsAfterLeaderCrash(@TempDir(factory = TmpfsTempDirFactory.class) Path directory) {
         try (RaftScenarioCluster cluster = new RaftScenarioCluster(directory, JGroupsRaftScenarioMember::new)) {
@@ -116,7 +116,7 @@ class UpstreamRaftViolationsTest {
             cluster.advance(60_000);
             cluster.expectDone(forwarded);
             InvariantViolationError violation = assertThrows(InvariantViolationError.class, cluster::verify);
-            assertEquals(Set.of(ViolationType.HUNG_REQUEST), violation.types());
+            assertEquals(Set.of(HUNG_REQUEST), violation.types());
         }
     }
 }

@@ -25,10 +25,8 @@ class ConnectedOnlyDiscoveryProtocolTest {
 
     @Test
     void completesImmediatelyWithoutConnectedMembers() throws Exception {
-        JGroupsTransport transport = new JGroupsTransport(
-                "a",
-                (to, type, payload) -> queried.add(to),
-                new RaftMemberAuthorizer(member -> true, () -> VoterConfiguration.NONE));
+        RaftMemberAuthorizer authorizer = new RaftMemberAuthorizer(member -> true, () -> VoterConfiguration.NONE);
+        JGroupsTransport transport = new JGroupsTransport("a", (to, type, payload) -> queried.add(to), authorizer);
         try (JChannel channel =
                 new JChannel(transport, discovery, new NAKACK2().useMcastXmit(false), new UNICAST3(), new GMS())) {
             channel.connect("directory-test");

@@ -50,10 +50,7 @@ class JGroupsMessageFilterTest {
                 serialize(new BytesMessage(null, new byte[7]).putHeader((short) 1, new TpHeader("any")))));
     }
 
-    /**
-     * Verifies that the filter allows JGroups digests and sequence number lists of bounded size. JGroups needs these
-     * payloads to retransmit lost messages.
-     */
+    /** JGroups needs these payloads to retransmit lost messages. */
     @Test
     void allowsDigestsAndBoundedSeqnoLists() throws Exception {
         SeqnoList missing = new SeqnoList(1_000, 4_711).add(4_712, 5_700);

@@ -21,9 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Checks the wire format of every frame against golden files, so that managers of different versions can interoperate.
- */
+/** Checks every frame against golden files, so that managers of different versions can interoperate. */
 class RaftFrameGoldenTest {
 
     /** Returns the examples by golden file name. Add one for every new frame type. */
@@ -74,10 +72,7 @@ class RaftFrameGoldenTest {
                         .toList());
     }
 
-    /**
-     * Verifies that a member address survives serialization and keeps its JGroups magic number (class ID). JGroups
-     * writes that number before every address.
-     */
+    /** JGroups writes the magic number (class ID) before every address, so it is part of the wire format. */
     @Test
     void memberAddressRoundTripsWithStableMagicNumber() throws Exception {
         MemberAddress address = new MemberAddress("m1");

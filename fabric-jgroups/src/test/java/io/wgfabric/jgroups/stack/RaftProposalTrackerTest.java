@@ -29,10 +29,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests how a Raft follower tracks the requests that it forwards to the leader. The test drives the network and the
- * apply thread.
- */
+/** Tests how a follower tracks the requests that it forwards. The test plays the network and the apply thread. */
 class RaftProposalTrackerTest {
     private static final long ORIGIN = 77;
     private static final byte[] COMMAND = "command".getBytes(UTF_8);
@@ -40,10 +37,7 @@ class RaftProposalTrackerTest {
 
     private final List<RaftFrame> sent = new ArrayList<>();
     private final RaftMailbox mailbox = new RaftMailbox();
-    private final FrameSender network = (member, frame) -> {
-        sent.add(frame);
-        return true;
-    };
+    private final FrameSender network = (member, frame) -> sent.add(frame);
     private long nanos;
     private final RaftProposalTracker proposals =
             new RaftProposalTracker("b", ORIGIN, 10, network, mailbox, Runnable::run, () -> nanos, () -> "no quorum");
@@ -55,6 +49,14 @@ class RaftProposalTrackerTest {
 
     private void setLeader(long term, @Nullable String id) {
         proposals.onLeadershipChanged(new RaftProposalTracker.Leadership(term, id));
+    }
+
+    private CompletableFuture<byte[]> append() {
+        return proposals.append(COMMAND, TIMEOUT);
+    }
+
+    private CompletableFuture<Void> read() {
+        return proposals.query(PendingLeaderQuery.Kind.READ, "", TIMEOUT);
     }
 
     private RaftFrame.ForwardedProposal forwardedAt(int index) {
@@ -76,7 +78,7 @@ class RaftProposalTrackerTest {
     @Test
     void ignoresResponseToEarlierIncarnation() {
         setLeader(1, "a");
-        CompletableFuture<Void> lost = proposals.query(PendingLeaderQuery.Kind.READ, "", TIMEOUT);
+        CompletableFuture<Void> lost = read();
         RaftFrame.QueryRequest oldRequest = assertInstanceOf(RaftFrame.QueryRequest.class, sent.get(0));
         RaftProposalTracker restarted = new RaftProposalTracker(
                 "b", ORIGIN << 32, 10, network, mailbox, Runnable::run, System::nanoTime, () -> "no quorum");
@@ -89,14 +91,13 @@ class RaftProposalTrackerTest {
 
     @Test
     void commandWaitsForLeaderAndCompletesWhenAppliedLocally() {
-        CompletableFuture<byte[]> result = proposals.append(COMMAND, TIMEOUT);
+        CompletableFuture<byte[]> result = append();
         assertTrue(sent.isEmpty());
         setLeader(3, "a");
         RaftFrame.ForwardedProposal forwarded = forwardedAt(0);
         assertEquals(3, forwarded.term());
-        proposals.onApplied(
-                new RaftEntry(8, 3, RaftEntry.Kind.COMMAND, ORIGIN + 1, forwarded.requestId(), COMMAND),
-                new byte[] {9});
+        RaftEntry foreign = new RaftEntry(8, 3, RaftEntry.Kind.COMMAND, ORIGIN + 1, forwarded.requestId(), COMMAND);
+        proposals.onApplied(foreign, new byte[] {9});
         assertFalse(result.isDone(), "another member's entry with the same request ID must not complete the command");
         proposals.onApplied(entry(9, 3, forwarded), new byte[] {1});
         assertArrayEquals(new byte[] {1}, result.join());
@@ -104,7 +105,7 @@ class RaftProposalTrackerTest {
 
     @Test
     void resendsToNewLeaderOnlyAfterLaterTermIsApplied() {
-        CompletableFuture<byte[]> result = proposals.append(COMMAND, TIMEOUT);
+        CompletableFuture<byte[]> result = append();
         setLeader(3, "a");
         setLeader(4, "c");
         proposals.tick();
@@ -118,7 +119,7 @@ class RaftProposalTrackerTest {
 
     @Test
     void doesNotResendCommandCommittedByNewLeader() {
-        CompletableFuture<byte[]> result = proposals.append(COMMAND, TIMEOUT);
+        CompletableFuture<byte[]> result = append();
         setLeader(3, "a");
         setLeader(4, "c");
         proposals.onApplied(entry(9, 3, forwardedAt(0)), new byte[] {1});
@@ -129,7 +130,7 @@ class RaftProposalTrackerTest {
 
     @Test
     void retriesRejectedCommandAndIgnoresStaleRejection() {
-        CompletableFuture<byte[]> result = proposals.append(COMMAND, TIMEOUT);
+        CompletableFuture<byte[]> result = append();
         setLeader(3, "a");
         RaftFrame.ProposalRejection rejected =
                 new RaftFrame.ProposalRejection(3, forwardedAt(0).requestId());
@@ -145,8 +146,8 @@ class RaftProposalTrackerTest {
     @Test
     void attemptCounterNeverOverflowsIntoNextRequestId() {
         setLeader(3, "a");
-        CompletableFuture<byte[]> rejected = proposals.append(COMMAND, TIMEOUT);
-        CompletableFuture<byte[]> other = proposals.append(COMMAND, TIMEOUT);
+        CompletableFuture<byte[]> rejected = append();
+        CompletableFuture<byte[]> other = append();
         RaftFrame.ForwardedProposal otherFrame = forwardedAt(1);
         RaftFrame.ForwardedProposal last = forwardedAt(0);
         for (int i = 0; i < 10_000; i++) {
@@ -165,7 +166,7 @@ class RaftProposalTrackerTest {
 
     @Test
     void resendsToSameLeaderWithSameAttemptId() {
-        CompletableFuture<byte[]> result = proposals.append(COMMAND, TIMEOUT);
+        CompletableFuture<byte[]> result = append();
         setLeader(3, "a");
         advance(900);
         assertEquals(1, sent.size(), "must not resend before the resend interval");
@@ -190,10 +191,8 @@ class RaftProposalTrackerTest {
         proposals.onRejected(new RaftEffects.RejectedProposal(
                 new RaftEvent.Proposal(3, "c", 5, 7 << 12, COMMAND), RejectReason.NOT_LEADER));
         proposals.handleFrame("c", first);
-        assertEquals(
-                List.of(new RaftFrame.ProposalRejection(3, 7 << 12), new RaftFrame.ProposalRejection(3, 7 << 12)),
-                sent,
-                "the rejection must be repeated in case the first was lost");
+        RaftFrame rejection = new RaftFrame.ProposalRejection(3, 7 << 12);
+        assertEquals(List.of(rejection, rejection), sent, "the rejection must be repeated in case the first was lost");
         proposals.handleFrame("c", new RaftFrame.ForwardedProposal(4, 5, (7 << 12) + 1, COMMAND));
         proposals.handleFrame("c", first);
         assertEquals(List.of("c"), drainProposers(), "a late duplicate of an earlier attempt must be dropped");
@@ -219,8 +218,8 @@ class RaftProposalTrackerTest {
     @Test
     void rejectsRequestsAfterNoLeaderTimeout() {
         advance(0);
-        CompletableFuture<byte[]> command = proposals.append(COMMAND, TIMEOUT);
-        CompletableFuture<Void> read = proposals.query(PendingLeaderQuery.Kind.READ, "", TIMEOUT);
+        CompletableFuture<byte[]> command = append();
+        CompletableFuture<Void> read = read();
         CompletableFuture<Void> change = proposals.query(PendingLeaderQuery.Kind.ADD_VOTER, "d", TIMEOUT);
         advance(2999);
         assertFalse(command.isDone() || read.isDone() || change.isDone());
@@ -229,12 +228,10 @@ class RaftProposalTrackerTest {
             assertTrue(failure(rejected).isNoQuorum());
             assertSame(Outcome.NOT_APPLIED, failure(rejected).outcome());
         }
-        assertEquals("no quorum", failure(proposals.append(COMMAND, TIMEOUT)).getMessage());
-        assertTrue(failure(proposals.query(PendingLeaderQuery.Kind.READ, "", TIMEOUT))
-                .isNoQuorum());
+        assertEquals("no quorum", failure(append()).getMessage());
+        assertTrue(failure(read()).isNoQuorum());
         setLeader(3, "a");
-        assertFalse(
-                proposals.append(COMMAND, TIMEOUT).isDone(), "requests must be accepted once there is a leader again");
+        assertFalse(append().isDone(), "requests must be accepted once there is a leader again");
         assertEquals(1, sent.size(), "rejected requests must not be sent later");
     }
 
@@ -244,7 +241,7 @@ class RaftProposalTrackerTest {
         advance(10);
         setLeader(4, null);
         advance(10);
-        CompletableFuture<byte[]> result = proposals.append(COMMAND, TIMEOUT);
+        CompletableFuture<byte[]> result = append();
         advance(1500);
         setLeader(4, "c");
         advance(5000);
@@ -273,24 +270,22 @@ class RaftProposalTrackerTest {
     @Test
     void noQuorumMessageListsUnreachableVoters() {
         assertEquals(
-                "no quorum (2 of 3 managers unreachable: m-b, m-c);" + " writes are rejected until 1 more is reachable",
-                NoLeaderMessageBuilder.of(status(Set.of("m-a", "m-b", "m-c"), Set.of("m-a", "m-x"))));
-        assertTrue(NoLeaderMessageBuilder.of(status(Set.of("a", "b", "c", "d"), Set.of("a")))
-                .contains("until 2 more are reachable"));
-        assertTrue(NoLeaderMessageBuilder.of(status(Set.of("a", "b", "c"), Set.of("a", "b")))
-                .contains("2 of 3 managers are connected"));
-        assertTrue(NoLeaderMessageBuilder.of(status(Set.of(), Set.of("a"))).contains("not received the Raft log"));
+                "no quorum (2 of 3 managers unreachable: m-b, m-c); writes are rejected until 1 more is reachable",
+                noLeaderMessage(Set.of("m-a", "m-b", "m-c"), Set.of("m-a", "m-x")));
+        assertTrue(noLeaderMessage(Set.of("a", "b", "c", "d"), Set.of("a")).contains("until 2 more are reachable"));
+        assertTrue(noLeaderMessage(Set.of("a", "b", "c"), Set.of("a", "b")).contains("2 of 3 managers are connected"));
+        assertTrue(noLeaderMessage(Set.of(), Set.of("a")).contains("not received the Raft log"));
     }
 
-    private static RaftMemberStatus status(Set<String> voters, Set<String> connected) {
-        return new RaftMemberStatus(
-                "m-a", RaftMemberStatus.Role.FOLLOWER, null, 1, 0, 0, new TreeSet<>(voters), connected);
+    private static String noLeaderMessage(Set<String> voters, Set<String> connected) {
+        return NoLeaderMessageBuilder.of(new RaftMemberStatus(
+                "m-a", RaftMemberStatus.Role.FOLLOWER, null, 1, 0, 0, new TreeSet<>(voters), connected));
     }
 
     @Test
     void snapshotInstallFailsPendingCommandWithUnknownOutcome() {
         setLeader(3, "a");
-        CompletableFuture<byte[]> result = proposals.append(COMMAND, TIMEOUT);
+        CompletableFuture<byte[]> result = append();
         proposals.onSnapshotInstalled(new SnapshotMeta(100, 3, VoterConfiguration.of(Set.of("a", "b", "c"))));
         assertSame(Outcome.UNKNOWN, failure(result).outcome());
     }
@@ -298,7 +293,7 @@ class RaftProposalTrackerTest {
     @Test
     void readIsRetriedAndWaitsForAppliedIndex() {
         setLeader(3, "a");
-        CompletableFuture<Void> read = proposals.query(PendingLeaderQuery.Kind.READ, "", TIMEOUT);
+        CompletableFuture<Void> read = read();
         RaftFrame.QueryRequest request = assertInstanceOf(RaftFrame.QueryRequest.class, sent.get(0));
         proposals.handleFrame("a", new RaftFrame.QueryResponse(request.requestId(), RejectReason.NOT_LEADER, 0));
         setLeader(4, "c");
@@ -325,18 +320,13 @@ class RaftProposalTrackerTest {
     void enforcesPendingLimitAndFailsAllRequestsAfterStop() {
         List<CompletableFuture<byte[]>> pending = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
-            pending.add(proposals.append(COMMAND, TIMEOUT));
+            pending.add(append());
         }
-        assertSame(
-                Outcome.NOT_APPLIED, failure(proposals.append(COMMAND, TIMEOUT)).outcome());
+        assertSame(Outcome.NOT_APPLIED, failure(append()).outcome());
         proposals.stop(new IllegalStateException("disk"));
         pending.forEach(future -> assertSame(Outcome.UNKNOWN, failure(future).outcome()));
-        assertSame(
-                Outcome.NOT_APPLIED, failure(proposals.append(COMMAND, TIMEOUT)).outcome());
-        assertSame(
-                Outcome.NOT_APPLIED,
-                failure(proposals.query(PendingLeaderQuery.Kind.READ, "", TIMEOUT))
-                        .outcome());
+        assertSame(Outcome.NOT_APPLIED, failure(append()).outcome());
+        assertSame(Outcome.NOT_APPLIED, failure(read()).outcome());
     }
 
     @Test

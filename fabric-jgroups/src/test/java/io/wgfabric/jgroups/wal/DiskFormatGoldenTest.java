@@ -58,69 +58,60 @@ class DiskFormatGoldenTest {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /**
-     * Verifies that the encoding of a log segment matches the golden file. The segment contains a base record, entries
-     * of every kind, a commit index and a truncation.
-     */
+    private SegmentedLog openLog() throws IOException {
+        return new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES);
+    }
+
+    private static void assertEntries(SegmentedLog log, RaftEntry... expected) {
+        assertEquals(GoldenFiles.describe(List.of(expected)), GoldenFiles.describe(log.entries()));
+    }
+
+    /** Asserts that a file matches its golden file, and replaces it with the golden bytes. */
+    private void checkFile(String goldenName, Object description, String fileName) throws IOException {
+        Path file = directory.resolve(fileName);
+        Files.write(file, GoldenFiles.check(goldenName, description, Files.readAllBytes(file)));
+    }
+
     @Test
     void segmentMatchesGoldenFile() throws IOException {
-        try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
+        try (SegmentedLog log = openLog()) {
             log.append(List.of(CONFIGURATION_ENTRY), 0);
             log.append(List.of(NOOP, COMMAND, INTERNAL, DROPPED), 3);
             log.truncateFrom(5);
         }
-        byte[] golden = GoldenFiles.check(
-                "wal/segment-marked",
-                List.of(CONFIGURATION_ENTRY, NOOP, COMMAND, INTERNAL, DROPPED),
-                Files.readAllBytes(directory.resolve(FIRST_SEGMENT)));
-
-        Files.write(directory.resolve(FIRST_SEGMENT), golden);
-        try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
-            assertEquals(
-                    GoldenFiles.describe(List.of(CONFIGURATION_ENTRY, NOOP, COMMAND, INTERNAL)),
-                    GoldenFiles.describe(log.entries()));
+        checkFile("wal/segment-marked", List.of(CONFIGURATION_ENTRY, NOOP, COMMAND, INTERNAL, DROPPED), FIRST_SEGMENT);
+        try (SegmentedLog log = openLog()) {
+            assertEntries(log, CONFIGURATION_ENTRY, NOOP, COMMAND, INTERNAL);
             assertEquals(0, log.baseIndex());
             assertEquals(3, log.commitIndex());
         }
     }
 
-    /**
-     * Verifies that the log segment written after a snapshot from the leader matches the golden file. That segment
-     * discards all earlier segments.
-     */
     @Test
     void segmentAfterSnapshotMatchesGoldenFile() throws IOException {
         RaftEntry after = new RaftEntry(101, 7, RaftEntry.Kind.COMMAND, 3, 4, text("after"));
-        try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
+        try (SegmentedLog log = openLog()) {
             log.append(List.of(CONFIGURATION_ENTRY), 1);
             log.reset(100, 6);
             log.append(List.of(after), 101);
         }
-        byte[] golden = GoldenFiles.check(
-                "wal/segment-reset-marked", List.of(after), Files.readAllBytes(directory.resolve(SECOND_SEGMENT)));
-
-        Files.write(directory.resolve(SECOND_SEGMENT), golden);
-        try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
-            assertEquals(GoldenFiles.describe(List.of(after)), GoldenFiles.describe(log.entries()));
+        checkFile("wal/segment-reset-marked", List.of(after), SECOND_SEGMENT);
+        try (SegmentedLog log = openLog()) {
+            assertEntries(log, after);
             assertEquals(100, log.baseIndex());
             assertEquals(6, log.baseTerm());
             assertEquals(101, log.commitIndex());
         }
     }
 
-    /**
-     * Verifies that a version 1 log segment is readable and that new entries go to a new segment. Version 1 segments
-     * have no sync markers, so an invalid last frame counts as corrupt unless part of it was never written.
-     */
+    /** Version 1 has no sync markers, so an invalid last frame is corrupt unless part of it was never written. */
     @Test
     void readsVersion1SegmentAndContinuesInNewSegment() throws IOException {
         byte[] golden = GoldenFiles.read("wal/segment");
         Files.write(directory.resolve(FIRST_SEGMENT), golden);
         for (int attempt = 0; attempt < 2; attempt++) {
-            try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
-                assertEquals(
-                        GoldenFiles.describe(List.of(CONFIGURATION_ENTRY, NOOP, COMMAND, INTERNAL)),
-                        GoldenFiles.describe(log.entries()));
+            try (SegmentedLog log = openLog()) {
+                assertEntries(log, CONFIGURATION_ENTRY, NOOP, COMMAND, INTERNAL);
                 assertEquals(3, log.commitIndex());
             }
             assertTrue(Files.exists(directory.resolve(SECOND_SEGMENT)));
@@ -131,15 +122,12 @@ class DiskFormatGoldenTest {
             byte[] flipped = golden.clone();
             flipped[offset] ^= 1;
             Files.write(directory.resolve(FIRST_SEGMENT), flipped);
-            assertThrows(
-                    CorruptDataException.class,
-                    () -> new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES),
-                    "bit flipped at offset " + offset);
+            assertThrows(CorruptDataException.class, this::openLog, "bit flipped at offset " + offset);
         }
         byte[] torn = Arrays.copyOf(golden, 3000);
         Arrays.fill(torn, 2048, 3000, (byte) 1);
         Files.write(directory.resolve(FIRST_SEGMENT), torn);
-        try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
+        try (SegmentedLog log = openLog()) {
             assertEquals(4, log.lastIndex());
         }
     }
@@ -147,7 +135,7 @@ class DiskFormatGoldenTest {
     @Test
     void readsVersion1SegmentAfterSnapshot() throws IOException {
         Files.write(directory.resolve(FIRST_SEGMENT), GoldenFiles.read("wal/segment-reset"));
-        try (SegmentedLog log = new SegmentedLog(disk, SegmentedLog.SEGMENT_BYTES)) {
+        try (SegmentedLog log = openLog()) {
             assertEquals(100, log.baseIndex());
             assertEquals(101, log.commitIndex());
         }
@@ -163,29 +151,18 @@ class DiskFormatGoldenTest {
         checkVoteFile("wal/vote-nobody", null);
     }
 
-    /**
-     * Verifies that the stored "may not vote yet" (probation) flag matches the golden file. It is set on a member that
-     * started with an empty disk.
-     */
     @Test
     void probationFlagMatchesGoldenFile() throws IOException {
-        Path file = directory.resolve("vote");
         HardStateFile.open(disk, "vote", "c1/n1").write(7, null, true);
-        byte[] golden =
-                GoldenFiles.check("wal/vote-probation", "term 7, on probation, owner c1/n1", Files.readAllBytes(file));
-
-        Files.write(file, golden);
+        checkFile("wal/vote-probation", "term 7, on probation, owner c1/n1", "vote");
         HardStateFile reopened = HardStateFile.open(disk, "vote", "c1/n1");
         assertEquals(7, reopened.term());
         assertTrue(reopened.probation());
     }
 
     private void checkVoteFile(String name, @Nullable String vote) throws IOException {
-        Path file = directory.resolve("vote");
         HardStateFile.open(disk, "vote", "c1/n1").write(7, vote);
-        byte[] golden = GoldenFiles.check(name, "term 7, vote " + vote + ", owner c1/n1", Files.readAllBytes(file));
-
-        Files.write(file, golden);
+        checkFile(name, "term 7, vote " + vote + ", owner c1/n1", "vote");
         HardStateFile reopened = HardStateFile.open(disk, "vote", "c1/n1");
         assertEquals(7, reopened.term());
         assertEquals(vote, reopened.vote());
@@ -196,10 +173,7 @@ class DiskFormatGoldenTest {
         SnapshotMeta meta = new SnapshotMeta(100, 6, CONFIGURATION);
         String name = new SnapshotStore(disk).write(meta, text("a state")).file();
         assertEquals("00000000000000000100.snapshot", name);
-        Path file = directory.resolve(name);
-        byte[] golden = GoldenFiles.check("wal/snapshot", meta, Files.readAllBytes(file));
-
-        Files.write(file, golden);
+        checkFile("wal/snapshot", meta, name);
         SnapshotStore store = new SnapshotStore(disk);
         SnapshotStore.StoredSnapshot stored = Objects.requireNonNull(store.latest());
         assertEquals(meta, stored.meta());

@@ -17,10 +17,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,11 +41,25 @@ class WriteAheadLogTest {
     }
 
     private static List<RaftEntry> commands(long from, long to, long term) {
-        List<RaftEntry> entries = new ArrayList<>();
-        for (long i = from; i <= to; i++) {
-            entries.add(command(i, term));
+        return LongStream.rangeClosed(from, to)
+                .mapToObj(index -> command(index, term))
+                .toList();
+    }
+
+    private static int entryCount(WriteAheadLog wal) {
+        return wal.persistentState().entries().size();
+    }
+
+    private void appendAndClose(List<RaftEntry> entries, long commitIndex) throws IOException {
+        try (WriteAheadLog wal = open()) {
+            wal.append(entries, commitIndex);
         }
-        return entries;
+    }
+
+    private PersistentRaftState load() throws IOException {
+        try (WriteAheadLog wal = open()) {
+            return wal.persistentState();
+        }
     }
 
     private Path lastSegment() throws IOException {
@@ -64,16 +79,14 @@ class WriteAheadLogTest {
             wal.append(commands(4, 5, 3), 3);
             wal.append(commands(5, 6, 4), 4);
         }
-        try (WriteAheadLog wal = open()) {
-            PersistentRaftState loaded = wal.persistentState();
-            assertEquals(4, loaded.term(), "the restored term must be at least the term of the last entry");
-            assertEquals(
-                    List.of(2L, 2L, 2L, 3L, 4L, 4L),
-                    loaded.entries().stream().map(RaftEntry::term).toList());
-            assertArrayEquals(command(5, 4).data(), loaded.entries().get(4).data());
-            assertEquals(7, loaded.entries().get(4).origin());
-            assertEquals(4, loaded.commitIndex());
-        }
+        PersistentRaftState loaded = load();
+        assertEquals(4, loaded.term(), "the restored term must be at least the term of the last entry");
+        assertEquals(
+                List.of(2L, 2L, 2L, 3L, 4L, 4L),
+                loaded.entries().stream().map(RaftEntry::term).toList());
+        assertArrayEquals(command(5, 4).data(), loaded.entries().get(4).data());
+        assertEquals(7, loaded.entries().get(4).origin());
+        assertEquals(4, loaded.commitIndex());
     }
 
     @Test
@@ -110,46 +123,33 @@ class WriteAheadLogTest {
             wal.forceSingleVoter("a");
             assertEquals(4, wal.persistentState().term());
             assertNull(wal.persistentState().vote(), "the vote from term 3 must not carry over to term 4");
-            assertEquals(2, wal.persistentState().entries().size());
+            assertEquals(2, entryCount(wal));
         }
     }
 
     @Test
     void truncatesTornTail() throws IOException {
-        try (WriteAheadLog wal = open()) {
-            wal.append(commands(1, 2, 1), 0);
-        }
+        appendAndClose(commands(1, 2, 1), 0);
         Path file = lastSegment();
         byte[] original = Files.readAllBytes(file);
-        try (WriteAheadLog wal = open()) {
-            wal.append(commands(3, 4, 1), 0);
-        }
+        appendAndClose(commands(3, 4, 1), 0);
         byte[] extended = Files.readAllBytes(file);
         for (int length = original.length; length < extended.length - LogSegmentFormat.SYNC_MARKER_BYTES; length += 7) {
-            byte[] torn = new byte[length];
-            System.arraycopy(extended, 0, torn, 0, length);
-            Files.write(file, torn);
-            try (WriteAheadLog wal = open()) {
-                assertEquals(2, wal.persistentState().entries().size(), "truncated to " + length + " bytes");
-            }
+            Files.write(file, Arrays.copyOf(extended, length));
+            assertEquals(2, load().entries().size(), "truncated to " + length + " bytes");
             assertEquals(original.length, Files.size(file));
         }
         byte[] zeros = extended.clone();
         Arrays.fill(zeros, original.length + 40, zeros.length, (byte) 0);
         Files.write(file, zeros);
         try (WriteAheadLog wal = open()) {
-            assertEquals(2, wal.persistentState().entries().size());
+            assertEquals(2, entryCount(wal));
             wal.append(commands(3, 3, 1), 0);
         }
-        try (WriteAheadLog wal = open()) {
-            assertEquals(3, wal.persistentState().entries().size());
-        }
+        assertEquals(3, load().entries().size());
     }
 
-    /**
-     * Verifies that an unsynced write is discarded, whichever of its pages a power failure loses. A disk may write the
-     * pages of one sync in any order.
-     */
+    /** A disk may write the pages of one sync in any order, so a power failure can lose any of them. */
     @Test
     void discardsUnsyncedWriteWithAnyPagesMissing() throws IOException {
         int page = 512;
@@ -175,15 +175,10 @@ class WriteAheadLogTest {
             for (byte[] contents : List.of(zeros, garbage)) {
                 Files.write(file, contents);
                 try (WriteAheadLog wal = open()) {
-                    assertEquals(
-                            2,
-                            wal.persistentState().entries().size(),
-                            "missing pages " + Integer.toBinaryString(missing));
+                    assertEquals(2, entryCount(wal), "missing pages " + Integer.toBinaryString(missing));
                     wal.append(commands(3, 3, 1), 0);
                 }
-                try (WriteAheadLog wal = open()) {
-                    assertEquals(3, wal.persistentState().entries().size());
-                }
+                assertEquals(3, load().entries().size());
             }
         }
     }
@@ -194,17 +189,12 @@ class WriteAheadLogTest {
 
     @Test
     void rejectsCorruptPageInSyncedFrame() throws IOException {
-        try (WriteAheadLog wal = open()) {
-            wal.append(List.of(new RaftEntry(1, 1, RaftEntry.Kind.COMMAND, 7, 1, new byte[5000])), 0);
-        }
+        appendAndClose(List.of(new RaftEntry(1, 1, RaftEntry.Kind.COMMAND, 7, 1, new byte[5000])), 0);
         Path file = lastSegment();
         byte[] bytes = Files.readAllBytes(file);
         Arrays.fill(bytes, 512, 1024, (byte) 1);
         Files.write(file, bytes);
-        assertThrows(
-                CorruptDataException.class,
-                this::open,
-                "the sync marker proves that the last frame was synced, so it must be reported as corrupt");
+        assertThrows(CorruptDataException.class, this::open, "the sync marker proves that the frame was synced");
     }
 
     @Test
@@ -223,10 +213,7 @@ class WriteAheadLogTest {
                 IOException failure = assertThrows(IOException.class, this::open, "bit flipped at offset " + offset);
                 assertTrue(String.valueOf(failure.getMessage()).contains("rejoin the cluster"), failure.getMessage());
             } else {
-                try (WriteAheadLog wal = open()) {
-                    assertEquals(
-                            4, wal.persistentState().entries().size(), "a corrupt sync marker must not lose entries");
-                }
+                assertEquals(4, load().entries().size(), "a corrupt sync marker must not lose entries");
             }
         }
     }
@@ -239,10 +226,9 @@ class WriteAheadLogTest {
             assertThrows(IllegalArgumentException.class, () -> wal.saveHardState(new HardState(5, "c")));
             assertThrows(IllegalArgumentException.class, () -> wal.saveHardState(new HardState(5, null)));
         }
-        try (WriteAheadLog wal = open()) {
-            assertEquals(5, wal.persistentState().term());
-            assertEquals("b", wal.persistentState().vote());
-        }
+        PersistentRaftState loaded = load();
+        assertEquals(5, loaded.term());
+        assertEquals("b", loaded.vote());
     }
 
     @Test
@@ -303,18 +289,15 @@ class WriteAheadLogTest {
             wal.append(commands(10, 11, 3), 9);
             wal.install(new SnapshotMeta(11, 4, ABC), new byte[] {2});
         }
-        try (WriteAheadLog wal = open()) {
-            assertEquals(11, wal.persistentState().baseIndex());
-            assertEquals(4, wal.persistentState().baseTerm());
-            assertEquals(0, wal.persistentState().entries().size());
-        }
+        PersistentRaftState loaded = load();
+        assertEquals(11, loaded.baseIndex());
+        assertEquals(4, loaded.baseTerm());
+        assertEquals(0, loaded.entries().size());
     }
 
     @Test
     void snapshotWinsAfterCrashBeforeLogReset(@TempDir Path other) throws IOException {
-        try (WriteAheadLog wal = open()) {
-            wal.append(commands(1, 5, 1), 5);
-        }
+        appendAndClose(commands(1, 5, 1), 5);
         try (WriteAheadLog wal = WriteAheadLog.open(other, "cluster/a")) {
             wal.install(new SnapshotMeta(9, 3, ABC), new byte[] {1});
         }
@@ -325,9 +308,7 @@ class WriteAheadLogTest {
             assertEquals(9, wal.persistentState().baseIndex());
             wal.append(commands(10, 10, 3), 9);
         }
-        try (WriteAheadLog wal = open()) {
-            assertEquals(1, wal.persistentState().entries().size());
-        }
+        assertEquals(1, load().entries().size());
     }
 
     @Test
@@ -341,30 +322,22 @@ class WriteAheadLogTest {
             byte[] corrupt = original.clone();
             corrupt[offset] ^= 4;
             Files.write(file, corrupt);
-            assertThrows(
-                    IOException.class,
-                    () -> {
-                        try (WriteAheadLog wal = open()) {
-                            SnapshotStore.StoredSnapshot stored =
-                                    wal.snapshots().latest();
-                            if (stored != null) {
-                                wal.snapshots().read(stored);
-                            }
-                        }
-                    },
-                    "bit flipped at offset " + offset);
+            assertThrows(IOException.class, this::readLatestSnapshot, "bit flipped at offset " + offset);
         }
         Files.delete(file);
         assertThrows(CorruptDataException.class, this::open);
     }
 
+    private void readLatestSnapshot() throws IOException {
+        try (WriteAheadLog wal = open()) {
+            wal.snapshots().read(Objects.requireNonNull(wal.snapshots().latest()));
+        }
+    }
+
     @Test
     void rejectsLogWithMissingSegment() throws IOException {
-        byte[] large = new byte[1 << 20];
         try (WriteAheadLog wal = open()) {
-            for (int i = 1; i <= 40; i++) {
-                wal.append(List.of(new RaftEntry(i, 1, RaftEntry.Kind.COMMAND, 1, i, large)), 0);
-            }
+            fillThreeSegments(wal);
         }
         Path second = directory.resolve(String.format(Locale.ROOT, "%020d.wal", 2));
         assertTrue(Files.exists(second));
@@ -372,28 +345,28 @@ class WriteAheadLogTest {
         assertThrows(CorruptDataException.class, this::open);
     }
 
+    private static void fillThreeSegments(WriteAheadLog wal) throws IOException {
+        byte[] large = new byte[1 << 20];
+        for (int i = 1; i <= 40; i++) {
+            wal.append(List.of(new RaftEntry(i, 1, RaftEntry.Kind.COMMAND, 1, i, large)), 0);
+        }
+    }
+
     @Test
     void overwritesAcrossSegmentsAndDeletesCompactedSegments() throws IOException {
-        byte[] large = new byte[1 << 20];
         try (WriteAheadLog wal = open()) {
-            for (int i = 1; i <= 40; i++) {
-                wal.append(List.of(new RaftEntry(i, 1, RaftEntry.Kind.COMMAND, 1, i, large)), 0);
-            }
+            fillThreeSegments(wal);
             wal.append(List.of(command(10, 2)), 0);
             wal.append(commands(11, 12, 2), 0);
         }
         try (WriteAheadLog wal = open()) {
-            assertEquals(12, wal.persistentState().entries().size());
+            assertEquals(12, entryCount(wal));
             assertEquals(2, wal.persistentState().entries().get(9).term());
             wal.snapshots().write(new SnapshotMeta(11, 2, ABC), new byte[] {1});
             wal.compactTo(11);
         }
-        try (WriteAheadLog wal = open()) {
-            assertEquals(
-                    12,
-                    wal.persistentState().baseIndex()
-                            + wal.persistentState().entries().size());
-        }
+        PersistentRaftState loaded = load();
+        assertEquals(12, loaded.baseIndex() + loaded.entries().size());
         try (Stream<Path> files = Files.list(directory)) {
             assertEquals(
                     1, files.filter(file -> file.toString().endsWith(".wal")).count());
@@ -413,11 +386,9 @@ class WriteAheadLogTest {
             assertFalse(Files.exists(second));
             Files.write(second, contents);
         }
-        try (WriteAheadLog wal = open()) {
-            PersistentRaftState loaded = wal.persistentState();
-            assertEquals(5, loaded.baseIndex() + loaded.entries().size());
-            assertEquals(2, loaded.entries().get(loaded.entries().size() - 1).term());
-        }
+        PersistentRaftState loaded = load();
+        assertEquals(5, loaded.baseIndex() + loaded.entries().size());
+        assertEquals(2, loaded.entries().get(loaded.entries().size() - 1).term());
     }
 
     @Test
@@ -426,11 +397,10 @@ class WriteAheadLogTest {
             wal.bootstrap("a");
             assertThrows(IllegalStateException.class, () -> wal.bootstrap("a"));
         }
-        try (WriteAheadLog wal = open()) {
-            assertEquals(1, wal.persistentState().term());
-            assertNull(wal.persistentState().vote());
-            RaftEntry first = wal.persistentState().entries().get(0);
-            assertEquals(VoterConfiguration.of(List.of("a")), VoterConfiguration.decode(first.data()));
-        }
+        PersistentRaftState loaded = load();
+        assertEquals(1, loaded.term());
+        assertNull(loaded.vote());
+        RaftEntry first = loaded.entries().get(0);
+        assertEquals(VoterConfiguration.of(List.of("a")), VoterConfiguration.decode(first.data()));
     }
 }
