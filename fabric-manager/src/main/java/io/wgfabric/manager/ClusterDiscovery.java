@@ -44,11 +44,11 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * Discovery protocol with which a manager that has no data finds an existing cluster and obtains a join token.
+ * The protocol with which a manager that has no data finds an existing cluster and obtains a join token.
  *
- * <p>The two ends do not share a trusted CA yet, so TLS authenticates nothing here. Instead, requests and responses are
- * sealed with the members' shared secret, and each response is bound to its request. At worst, a replayed request
- * creates a token that only a member can decrypt. Thread-safe.
+ * <p>The two ends share no trusted CA yet, so TLS authenticates nothing here. Instead, messages are encrypted with the
+ * members' shared secret, and each response is bound to its request. At worst, a replayed request creates a token that
+ * only a member can decrypt. Thread-safe.
  */
 final class ClusterDiscovery {
     static final String PATH = "/v1/discovery";
@@ -94,20 +94,15 @@ final class ClusterDiscovery {
                 .derive("discovery");
     }
 
-    /**
-     * Sends a discovery request to another member, blocking for at most a few seconds.
-     *
-     * @throws IOException if the member returns no valid response
-     */
+    /** Asks another manager for a join token, blocking for at most a few seconds. */
     DiscoveryResponse query(HostPort member, String name, HostPort self) throws IOException {
-        DiscoveryResponse firstResponse =
-                query(member, new DiscoveryRequest(UUID.randomUUID().toString(), name, self.toString(), null));
-        return firstResponse.predecessor() == null
-                ? firstResponse
-                : query(
-                        member,
-                        new DiscoveryRequest(
-                                UUID.randomUUID().toString(), name, self.toString(), firstResponse.predecessor()));
+        DiscoveryResponse response = query(member, newRequest(name, self, null));
+        NodeId predecessor = response.predecessor();
+        return predecessor == null ? response : query(member, newRequest(name, self, predecessor));
+    }
+
+    private static DiscoveryRequest newRequest(String name, HostPort self, @Nullable NodeId replaces) {
+        return new DiscoveryRequest(UUID.randomUUID().toString(), name, self.toString(), replaces);
     }
 
     private DiscoveryResponse query(HostPort member, DiscoveryRequest request) throws IOException {
@@ -160,12 +155,11 @@ final class ClusterDiscovery {
         return connection;
     }
 
-    /** Handles a discovery request on a member that has no cluster yet. */
+    /** Answers a discovery request on a manager that belongs to no cluster yet. */
     CompletionStage<RestResponse> handle(byte[] body, List<String> members) {
         return respond(body, request -> CompletableFuture.completedFuture(new DiscoveryResponse(members, null, null)));
     }
 
-    /** Handles a discovery request on a running manager. */
     CompletionStage<RestResponse> handle(byte[] body, RestApiContext context) {
         return respond(
                 body, request -> context.fabric().freshView().thenCompose(view -> admit(request, view, context)));
@@ -177,11 +171,9 @@ final class ClusterDiscovery {
         try {
             request = unseal(REQUEST_PURPOSE, body, DiscoveryRequest.class);
         } catch (CryptoException | JacksonException e) {
-            return CompletableFuture.completedFuture(ProblemDetails.of(
-                            403,
-                            Rejection.Reason.NOT_ALLOWED,
-                            "shared secret mismatch; configure the same secret on all members")
-                    .toResponse());
+            String detail = "shared secret mismatch; configure the same secret on all members";
+            ProblemDetails problem = ProblemDetails.of(403, Rejection.Reason.NOT_ALLOWED, detail);
+            return CompletableFuture.completedFuture(problem.toResponse());
         }
         return responder
                 .apply(request)
@@ -201,9 +193,8 @@ final class ClusterDiscovery {
             return issueToken(request, context);
         }
         if (context.fabric().log().status().connected().contains(existing.id().text())) {
-            throw new RejectedException(new Rejection(
-                    Rejection.Reason.NAME_TAKEN,
-                    "manager " + existing.name() + " is already running with this name or address"));
+            String message = "manager " + existing.name() + " is already running with this name or address";
+            throw new RejectedException(new Rejection(Rejection.Reason.NAME_TAKEN, message));
         }
         if (!existing.id().equals(request.replaces())) {
             return CompletableFuture.completedFuture(new DiscoveryResponse(null, null, existing.id()));

@@ -1,6 +1,7 @@
 package io.wgfabric.manager;
 
 import io.wgfabric.agent.nat.StunCodec;
+import io.wgfabric.api.Cluster;
 import io.wgfabric.api.UnavailableException;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeName;
@@ -69,11 +70,7 @@ public final class EmbeddedManager implements AutoCloseable {
         STOPPED
     }
 
-    /**
-     * The current status of an embedded manager.
-     *
-     * @param detail a human-readable line that explains what the manager is waiting for or why it stopped
-     */
+    /** A manager's lifecycle phase, and a human-readable line about what it is waiting for or why it stopped. */
     public record Status(Phase phase, String detail) {}
 
     private final Path dataDirectory;
@@ -91,7 +88,7 @@ public final class EmbeddedManager implements AutoCloseable {
     private volatile @Nullable RestService service;
     private volatile @Nullable EmbeddedFabric fabric;
 
-    /** Whether this member has no cluster and is not currently bootstrapping or joining one. */
+    /** Whether this manager has no cluster and is not currently bootstrapping or joining one. */
     private volatile boolean uninitialized;
 
     private volatile boolean closed;
@@ -121,10 +118,7 @@ public final class EmbeddedManager implements AutoCloseable {
         return new Builder(dataDirectory, members, secret);
     }
 
-    /**
-     * Returns the HTTP handler to mount at {@value RequestHandler#API_PREFIX}. It responds with 503 until the manager
-     * is ready.
-     */
+    /** Returns the HTTP handler to mount at {@value RequestHandler#API_PREFIX}. It responds with 503 until ready. */
     public RequestHandler handler() {
         return this::handle;
     }
@@ -170,10 +164,7 @@ public final class EmbeddedManager implements AutoCloseable {
                 : current;
     }
 
-    /**
-     * Stops the manager, transferring leadership, and waits until the data directory and ports are released.
-     * Idempotent.
-     */
+    /** Hands over Raft leadership, stops, and waits until the data directory and ports are released. Idempotent. */
     @Override
     public void close() {
         closed = true;
@@ -205,10 +196,8 @@ public final class EmbeddedManager implements AutoCloseable {
     private void run() {
         String stopReason = "manager thread failed";
         try (ManagerServer server = openWithRetry()) {
-            updateStatus(
-                    Phase.READY,
-                    "serving cluster "
-                            + server.fabric().view().cluster().orElseThrow().id());
+            Cluster cluster = server.fabric().view().cluster().orElseThrow();
+            updateStatus(Phase.READY, "serving cluster " + cluster.id());
             // Complete asynchronously, because the application's callbacks may block or close this manager.
             var unused = ready.completeAsync(() -> Objects.requireNonNull(fabric));
             stopReason = server.awaitStop() ? "removed from the cluster" : "replica halted: " + server.haltCause();
@@ -291,11 +280,8 @@ public final class EmbeddedManager implements AutoCloseable {
         Status newStatus = new Status(phase, detail);
         if (!newStatus.equals(status)) {
             status = newStatus;
-            LOGGER.log(
-                    phase == Phase.STOPPED && !closed ? Level.ERROR : Level.INFO,
-                    "Manager {0}: {1}",
-                    settings.name(),
-                    detail);
+            Level level = phase == Phase.STOPPED && !closed ? Level.ERROR : Level.INFO;
+            LOGGER.log(level, "Manager {0}: {1}", settings.name(), detail);
         }
     }
 
@@ -366,10 +352,7 @@ public final class EmbeddedManager implements AutoCloseable {
             return HostPort.parse(member.strip(), ServerSettings.DEFAULT_PORT);
         }
 
-        /**
-         * Sets this process's own address, which must be one of the configured members. Defaults to the member with a
-         * local address.
-         */
+        /** Sets which of the configured members this process is. Defaults to the member with a local address. */
         public Builder self(String member) {
             self = parse(member);
             return this;
@@ -408,10 +391,7 @@ public final class EmbeddedManager implements AutoCloseable {
             return this;
         }
 
-        /**
-         * Sets the application's callback for authorizing requests. Use the same one on all members, because each
-         * member consults its own.
-         */
+        /** Sets the application's callback for authorizing requests. Use the same one on all members. */
         public Builder authorizer(Authorizer applicationAuthorizer) {
             authorizer = applicationAuthorizer;
             return this;
@@ -472,9 +452,7 @@ public final class EmbeddedManager implements AutoCloseable {
                     tunnel);
         }
 
-        /**
-         * Derives a node name from the member's address. Long names are truncated and end in a hash to stay distinct.
-         */
+        /** Derives a node name from a host and port. Long names are truncated and end in a hash to stay distinct. */
         private static String defaultName(HostPort member) {
             String address = member.port() == ServerSettings.DEFAULT_PORT ? member.host() : member.toString();
             String label = ("m-" + address.toLowerCase(Locale.ROOT))

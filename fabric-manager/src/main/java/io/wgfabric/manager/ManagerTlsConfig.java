@@ -67,11 +67,7 @@ public final class ManagerTlsConfig {
         return trustManager;
     }
 
-    /**
-     * Sets the certificate for new handshakes.
-     *
-     * @param certificate null to fail all handshakes for the manager's host
-     */
+    /** Sets the certificate for new TLS handshakes; null makes all handshakes for the manager's host fail. */
     void setCertificate(@Nullable ReloadableKeyManager certificate) {
         activeCertificate = certificate;
     }

@@ -128,7 +128,9 @@ public final class FabricClient {
         return new FabricClient(() -> transport, managers -> {}, () -> {});
     }
 
-    /** Returns a client that shares this one's connections and runs the listener, in the call, on each stale read. */
+    /**
+     * Returns a client that shares this one's connections and calls the listener on each read that no quorum confirmed.
+     */
     public FabricClient withStaleListener(Runnable listener) {
         return new FabricClient(transport, managersListener, listener);
     }
@@ -148,7 +150,6 @@ public final class FabricClient {
         return list("/v1/nodes?all=true", NodeInfo.class);
     }
 
-    /** Returns a node. */
     public Response<NodeInfo> getNode(String node) {
         return get(nodePath(node), NodeInfo.class);
     }
@@ -158,7 +159,7 @@ public final class FabricClient {
         return get(nodePath(node) + "?all=true", NodeInfo.class);
     }
 
-    /** Lists the paths that a node reports to other nodes. */
+    /** Lists a node's tunnels to other nodes, and whether each is direct or relayed. */
     public Response<List<PairInfo>> listPairs(String node) {
         return list(nodePath(node) + "/pairs", PairInfo.class);
     }
@@ -170,11 +171,8 @@ public final class FabricClient {
 
     /** Quarantines a node for a duration or, if that is null, until it is released. */
     public Response<NodeInfo> quarantineNode(String node, String reason, @Nullable Duration duration) {
-        return call(
-                "POST",
-                nodePath(node) + "/quarantine",
-                new QuarantineRequest(reason, seconds(duration)),
-                NodeInfo.class);
+        QuarantineRequest request = new QuarantineRequest(reason, duration == null ? null : duration.toSeconds());
+        return call("POST", nodePath(node) + "/quarantine", request, NodeInfo.class);
     }
 
     /** Releases a node from quarantine. */
@@ -192,7 +190,6 @@ public final class FabricClient {
         return call("POST", nodePath(node) + "/renew", null, NodeInfo.class);
     }
 
-    /** Renames a node. */
     public Response<NodeInfo> renameNode(String node, NodeName name) {
         return call("PUT", nodePath(node) + "/name", new RenameNodeRequest(name), NodeInfo.class);
     }
@@ -202,7 +199,7 @@ public final class FabricClient {
         return call("PUT", nodePath(node) + "/tags", new SetTagsRequest(new TreeSet<>(tags)), NodeInfo.class);
     }
 
-    /** Sets whether a node is a hub. */
+    /** Sets whether a node is a hub, which relays traffic between nodes that have no direct tunnel. */
     public Response<NodeInfo> setHub(String node, boolean hub) {
         return call("PUT", nodePath(node) + "/hub", new SetHubRequest(hub), NodeInfo.class);
     }
@@ -219,13 +216,13 @@ public final class FabricClient {
         return call("DELETE", nodePath(node) + query, null, JsonNode.class);
     }
 
-    /** Lists the nodes that are devices, ordered by ID. */
+    /** Lists the devices (WireGuard clients without an agent), ordered by ID. */
     public Response<List<NodeInfo>> listDevices() {
         return listNodes()
                 .select(nodes -> nodes.asArray().removeIf(node -> !node.has("device")), listOf(NodeInfo.class));
     }
 
-    /** Adds a device. Its configuration is returned only once. */
+    /** Adds a device (a WireGuard client without an agent). Its configuration is returned only once. */
     public Response<AddDeviceResponse> addDevice(AddDeviceRequest request) {
         return call("POST", "/v1/devices", request, AddDeviceResponse.class);
     }
@@ -235,12 +232,12 @@ public final class FabricClient {
         return call("POST", "/v1/devices/import", request, GatewayList.class);
     }
 
-    /** Returns the gateways to which devices connect. */
+    /** Returns the gateway nodes through which WireGuard clients without an agent connect. */
     public Response<GatewayList> getGateways() {
         return get("/v1/gateways", GatewayList.class);
     }
 
-    /** Updates the gateways, their endpoint or their key. Admins only. */
+    /** Changes which nodes accept agentless WireGuard clients, or their endpoint or key. Admins only. */
     public Response<GatewayList> setGateways(SetGatewaysRequest request) {
         return call("PUT", "/v1/gateways", request, GatewayList.class);
     }
@@ -290,7 +287,7 @@ public final class FabricClient {
         return call("PUT", "/v1/policy", policy, PolicyImpact.class);
     }
 
-    /** Sets a policy that was taken from {@link Response#json}, preserving its unknown fields. Admins only. */
+    /** Sets the access policy from raw {@link Response#json}, preserving its unknown fields. Admins only. */
     public Response<PolicyImpact> setPolicyJson(JsonNode policy) {
         return call("PUT", "/v1/policy", policy, PolicyImpact.class);
     }
@@ -352,7 +349,7 @@ public final class FabricClient {
         return call("POST", "/v1/ipam/pools", new AddPoolRequest(pool), PoolUsage.class);
     }
 
-    /** Lists the addresses that are leased, reserved or in cool-down, in ascending order. */
+    /** Lists the addresses that are leased, reserved or not yet reusable after release, in ascending order. */
     public Response<List<AddressInfo>> listAddresses() {
         return list("/v1/ipam/addresses", AddressInfo.class);
     }
@@ -362,7 +359,7 @@ public final class FabricClient {
         return call("POST", "/v1/ipam/reservations", new ReserveAddressRequest(address, name), AddressInfo.class);
     }
 
-    /** Removes the reservation of an address or, if it has none, ends its cool-down. */
+    /** Frees an address that is reserved, or that was released recently and is not yet reusable. */
     public Response<AddressInfo> releaseAddress(Address address) {
         return call("DELETE", "/v1/ipam/addresses/" + encode(address.toString()), null, AddressInfo.class);
     }
@@ -427,12 +424,12 @@ public final class FabricClient {
         return call("POST", path, new RetireKeyRequest(generation), SigningKeyInfo.class);
     }
 
-    /** Re-encrypts the cluster's secrets with a new sealing key. Admins only. */
+    /** Replaces the key that encrypts the cluster's secrets, and re-encrypts them. Admins only. */
     public Response<SealingKeyRotationResponse> rotateSealingKey() {
         return call("POST", "/v1/sealing-key/rotate", null, SealingKeyRotationResponse.class);
     }
 
-    /** Resets the cluster time to the time on which the managers' clocks agree. Admins only. */
+    /** Resets the time in the replicated state to the time on which the managers' clocks agree. Admins only. */
     public Response<SetTimeResponse> resetTime() {
         return call("POST", "/v1/time", null, SetTimeResponse.class);
     }
@@ -449,7 +446,7 @@ public final class FabricClient {
         return get("/v1/audit" + query, AuditPage.class);
     }
 
-    /** Opens a sealed backup of the latest state. The caller must close the stream. Admins only. */
+    /** Opens an encrypted backup of the latest state. The caller must close the stream. Admins only. */
     public InputStream openBackup() {
         try {
             return transport.get().openStream("/v1/backup");
@@ -519,10 +516,6 @@ public final class FabricClient {
 
     private static <T> Function<JsonNode, List<T>> listOf(Class<T> type) {
         return items -> items.valueStream().map(item -> decode(item, type)).toList();
-    }
-
-    private static @Nullable Long seconds(@Nullable Duration duration) {
-        return duration == null ? null : duration.toSeconds();
     }
 
     private static String nodePath(String node) {

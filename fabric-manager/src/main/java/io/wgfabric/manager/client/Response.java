@@ -29,7 +29,7 @@ public final class Response<T> {
         }
     }
 
-    /** Returns whether the manager reported that no quorum confirmed this read, or any page of it. */
+    /** Returns whether the data may be out of date because no quorum of managers confirmed the read. */
     public boolean isStale() {
         return stale;
     }
@@ -39,7 +39,6 @@ public final class Response<T> {
         return json.deepCopy();
     }
 
-    /** Returns a response that consists of a part of this one. */
     <U> Response<U> select(Function<JsonNode, JsonNode> part, Function<JsonNode, U> partDecoder) {
         return new Response<>(part.apply(json()), stale, partDecoder);
     }

@@ -19,16 +19,12 @@ import org.jspecify.annotations.Nullable;
  * restrictions. Immutable.
  */
 public final class DeviceConfigWriter {
-    /** The MTU of a device's tunnel: the IPv6 minimum, which fits through mobile networks and other tunnels. */
+    /** The IPv6 minimum MTU, which fits through mobile networks and other tunnels. */
     private static final int MTU = 1280;
 
-    /** Keepalive interval that keeps a device behind NAT reachable. */
     private static final int KEEPALIVE_SECONDS = 25;
 
-    /**
-     * The maximum length of a tunnel name. Interface names are limited to 15 characters; four are reserved for the
-     * suffix of a second file.
-     */
+    /** Interface names are limited to 15 characters, of which four are reserved for the suffix of a second file. */
     private static final int MAX_NAME_LENGTH = 11;
 
     private static final Pattern RESERVED_NAME =
@@ -56,11 +52,7 @@ public final class DeviceConfigWriter {
     private final @Nullable String privateKey;
     private final @Nullable String presharedKey;
 
-    /**
-     * Creates a writer for one device.
-     *
-     * @param key the private key, or null if the device generated its own
-     */
+    /** Creates a writer for one device, whose private key is null if the device generated its own. */
     public DeviceConfigWriter(DeviceConfig config, @Nullable PrivateKey key) {
         this.config = config;
         gateways = config.gateways();
@@ -81,7 +73,6 @@ public final class DeviceConfigWriter {
                 && !RESERVED_NAME.matcher(fileName.replace(".conf", "")).matches();
     }
 
-    /** Returns the extensions of a platform's configuration files. */
     public static List<String> extensions(Platform platform) {
         return switch (platform) {
             case ANY -> List.of(".conf");

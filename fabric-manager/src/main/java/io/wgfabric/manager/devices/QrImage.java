@@ -6,10 +6,7 @@ import java.util.Optional;
 
 /** A QR code (ISO/IEC 18004), rendered dark on light regardless of the surrounding colors. Immutable. */
 public final class QrImage {
-    /**
-     * The maximum number of bytes to encode: the capacity of QR code version 20 at error correction level L. Cameras
-     * often fail to scan denser codes.
-     */
+    /** The capacity of QR code version 20 at error correction level L. Cameras often fail to scan denser codes. */
     public static final int MAX_BYTES = 858;
 
     /** Width of the quiet zone that the standard requires, in modules. */
@@ -49,11 +46,7 @@ public final class QrImage {
         for (int y = 0; y < code.size; y++) {
             for (int x = 0; x < code.size; x++) {
                 if (code.getModule(x, y)) {
-                    path.append('M')
-                            .append(x + MARGIN)
-                            .append(' ')
-                            .append(y + MARGIN)
-                            .append("h1v1h-1z");
+                    path.append("M" + (x + MARGIN) + " " + (y + MARGIN) + "h1v1h-1z");
                 }
             }
         }

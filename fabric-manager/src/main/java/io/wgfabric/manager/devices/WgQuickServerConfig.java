@@ -17,9 +17,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -62,9 +62,9 @@ public record WgQuickServerConfig(
         }
 
         <T> List<T> list(String key, Function<String, T> parse) {
-            return value(
-                    key,
-                    text -> Stream.of(text.split(" *, *")).map(parse).distinct().toList());
+            Function<String, List<T>> parseAll =
+                    text -> Stream.of(text.split(" *, *")).map(parse).distinct().toList();
+            return value(key, parseAll);
         }
     }
 
@@ -81,18 +81,13 @@ public record WgQuickServerConfig(
         List<ImportedPeer> peers = new ArrayList<>();
         for (Section peer : sections.subList(1, sections.size())) {
             List<Prefix> allowed = peer.list("AllowedIPs", WgQuickServerConfig::parsePrefix);
-            Map<Boolean, List<Prefix>> byInPool = allowed.stream()
-                    .collect(Collectors.partitioningBy(
-                            prefix -> prefix.equals(prefix.address().toPrefix())
-                                    && pools.stream().anyMatch(pool -> pool.contains(prefix))));
-            List<Address> addresses = byInPool.getOrDefault(true, List.of()).stream()
-                    .map(Prefix::address)
-                    .toList();
+            Predicate<Prefix> isHost = prefix -> prefix.equals(prefix.address().toPrefix())
+                    && pools.stream().anyMatch(pool -> pool.contains(prefix));
+            List<Address> addresses =
+                    allowed.stream().filter(isHost).map(Prefix::address).toList();
             if (addresses.isEmpty()) {
-                throw parseError(
-                        peer.line,
-                        "peer has no host address in " + pools
-                                + "; check that this is the server's configuration file");
+                String hint = "check that this is the server's configuration file";
+                throw parseError(peer.line, "peer has no host address in " + pools + "; " + hint);
             }
             String baseName = peer.name.isEmpty() ? toNodeName("device " + addresses.get(0)) : peer.name;
             String name = baseName;
@@ -106,7 +101,7 @@ public record WgQuickServerConfig(
                             ? peer.value("PresharedKey", WgQuickServerConfig::parseKey)
                             : null,
                     addresses,
-                    byInPool.getOrDefault(false, List.of())));
+                    allowed.stream().filter(isHost.negate()).toList()));
         }
         String scripts =
                 interfaceSection.value("PreUp", String::strip) + interfaceSection.value("PostUp", String::strip);
@@ -145,10 +140,8 @@ public record WgQuickServerConfig(
                 current = new Section(lineNumber, comment);
                 sections.add(current);
             } else if (current != null && pair.length == 2) {
-                current.values.merge(
-                        pair[0].strip().toLowerCase(Locale.ROOT),
-                        pair[1].strip(),
-                        (first, second) -> first + "," + second);
+                String key = pair[0].strip().toLowerCase(Locale.ROOT);
+                current.values.merge(key, pair[1].strip(), (first, second) -> first + "," + second);
             } else {
                 throw parseError(lineNumber, "expected [Interface], [Peer], or KEY = VALUE inside a section");
             }

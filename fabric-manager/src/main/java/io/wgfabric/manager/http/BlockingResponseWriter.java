@@ -22,11 +22,7 @@ final class BlockingResponseWriter implements RestResponse.StreamOutput {
 
     /** The HTTP server's side of one response. Methods block and are called sequentially. */
     interface ResponseChannel {
-        /**
-         * Starts the response.
-         *
-         * @param length the body length in bytes, or -1 for a stream
-         */
+        /** Starts the response, given the body length in bytes or -1 for a stream. */
         OutputStream open(RestResponse response, int length) throws IOException;
 
         void close();

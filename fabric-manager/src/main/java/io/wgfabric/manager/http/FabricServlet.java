@@ -47,10 +47,7 @@ public final class FabricServlet extends HttpServlet {
         handler.handle(request).thenAccept(response -> BlockingResponseWriter.send(response, channel));
     }
 
-    /**
-     * An output stream that writes to a servlet response only until the response completes. After that, the container
-     * recycles the response for another client.
-     */
+    /** Writes to a servlet response until it completes, after which the container reuses it for another client. */
     private static final class ServletChannel extends OutputStream
             implements BlockingResponseWriter.ResponseChannel, AsyncListener {
         private final AsyncContext async;

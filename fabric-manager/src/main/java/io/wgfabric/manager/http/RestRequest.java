@@ -45,7 +45,7 @@ public record RestRequest(
         }
     }
 
-    /** Returns a description of the request without its headers and body, which contain secrets. */
+    /** Omits the headers and body, which contain secrets. */
     @Override
     public String toString() {
         return method + " " + path;

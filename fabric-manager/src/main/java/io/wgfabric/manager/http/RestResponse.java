@@ -28,11 +28,7 @@ public record RestResponse(
          */
         void write(ByteBuffer bytes, boolean last, Consumer<@Nullable Throwable> callback);
 
-        /**
-         * Ends the response. Must be called only once.
-         *
-         * @param failure null after the final write; otherwise the connection is aborted, even during a write
-         */
+        /** Ends the response, once: with null after the final write, or with a failure to abort the connection. */
         void end(@Nullable Throwable failure);
 
         /** Sets the listener for client disconnects. A server that cannot detect them fails the next write instead. */
@@ -49,7 +45,7 @@ public record RestResponse(
         }
     }
 
-    /** Returns a description of the response without its body, which may contain secrets. */
+    /** Omits the body, which may contain secrets. */
     @Override
     public String toString() {
         return "Response[" + status + "]";

@@ -72,11 +72,7 @@ public final class OpenIdClient {
     /** Increase in the polling interval after a {@code slow_down} response (RFC 8628 section 3.5). */
     private static final long SLOW_DOWN_SECONDS = 5;
 
-    /**
-     * The tokens that the provider issued.
-     *
-     * @param refreshToken null if none was issued; the sign-in then expires with the ID token
-     */
+    /** The tokens that an identity provider issued. Without a refresh token, the sign-in ends with the ID token. */
     public record Tokens(String idToken, @Nullable String refreshToken) {
         @Override
         public String toString() {
@@ -168,13 +164,12 @@ public final class OpenIdClient {
                 .toURI();
     }
 
-    /** Exchanges an authorization code for tokens. */
     public Tokens redeem(SignInAttempt attempt, String code) throws IOException {
         return extractTokens(requestTokens(
                 new AuthorizationCodeGrant(new AuthorizationCode(code), attempt.redirectUri(), attempt.verifier())));
     }
 
-    /** Refreshes the tokens. The provider allows this only while the account is enabled. */
+    /** Exchanges a refresh token for new tokens, which the provider allows only while the account is enabled. */
     public Tokens refresh(String refreshToken) throws IOException {
         Tokens refreshed = extractTokens(requestTokens(new RefreshTokenGrant(new RefreshToken(refreshToken))));
         return refreshed.refreshToken() == null ? new Tokens(refreshed.idToken(), refreshToken) : refreshed;

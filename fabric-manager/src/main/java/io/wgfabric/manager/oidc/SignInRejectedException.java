@@ -6,11 +6,7 @@ import java.io.IOException;
 public final class SignInRejectedException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Creates an exception with the reason for the rejection.
-     *
-     * @param message a single line that contains no tokens
-     */
+    /** Creates an exception. The message must be a single line that contains no tokens. */
     public SignInRejectedException(String message) {
         super(message);
     }

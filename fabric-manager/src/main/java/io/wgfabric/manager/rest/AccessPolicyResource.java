@@ -1,10 +1,12 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated;
+
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Event;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PortRange;
 import io.wgfabric.api.net.Prefix;
@@ -21,7 +23,6 @@ import io.wgfabric.core.wire.ApiResponses.PolicyResponse;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionInfo;
 import io.wgfabric.core.wire.ApiResponses.PolicyVersionsResponse;
 import io.wgfabric.core.wire.ApiResponses.UnfilteredNode;
-import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.List;
@@ -32,19 +33,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for the access policy. */
-final class AccessPolicyResource {
-
+record AccessPolicyResource(RestApiContext context, RestEndpointHelper support) {
     /** An access policy that allows all traffic, which is equivalent to having no policy. */
     private static final AccessPolicy ALLOW_ALL =
             new AccessPolicy(null, List.of(new AccessRule(List.of(Selector.ANY), List.of(Selector.ANY), null)), null);
-
-    private final RestApiContext context;
-    private final RestEndpointHelper support;
-
-    AccessPolicyResource(RestApiContext context, RestEndpointHelper support) {
-        this.context = context;
-        this.support = support;
-    }
 
     private static List<PolicyVersion> versions(FabricView view) {
         return view.cluster().map(Cluster::policyVersions).orElse(List.of());
@@ -68,22 +60,28 @@ final class AccessPolicyResource {
     }
 
     void show(RestExchange exchange) {
-        support.respondToRead(exchange, support.readLatest(), read -> {
-            List<PolicyVersion> versions = versions(read.view());
-            PolicyVersion latest = versions.isEmpty() ? null : versions.get(versions.size() - 1);
+        support.respondToRead(exchange, read -> {
+            FabricView view = read.view();
+            List<PolicyVersion> versions = versions(view);
+            if (versions.isEmpty()) {
+                return new PolicyResponse(null, null, null, null, List.of(), read.staleFlag());
+            }
+            PolicyVersion latest = versions.get(versions.size() - 1);
+            List<UnfilteredNode> unfiltered = latest.policy() == null ? List.of() : unfilteredNodes(view);
             return new PolicyResponse(
-                    latest == null ? null : latest.number(),
-                    latest == null ? null : latest.since(),
-                    latest == null ? null : author(read.view(), latest),
-                    latest == null ? null : latest.policy(),
-                    latest == null || latest.policy() == null
-                            ? List.of()
-                            : read.view().nodes().stream()
-                                    .flatMap(node -> unfilteredReason(node).stream()
-                                            .map(reason -> new UnfilteredNode(node.name(), reason)))
-                                    .toList(),
+                    latest.number(),
+                    latest.since(),
+                    author(view, latest),
+                    latest.policy(),
+                    unfiltered,
                     read.staleFlag());
         });
+    }
+
+    private List<UnfilteredNode> unfilteredNodes(FabricView view) {
+        return view.nodes().stream()
+                .flatMap(node -> unfilteredReason(node).stream().map(reason -> new UnfilteredNode(node.name(), reason)))
+                .toList();
     }
 
     private static String author(FabricView view, PolicyVersion version) {
@@ -97,46 +95,32 @@ final class AccessPolicyResource {
     void listVersions(RestExchange exchange) {
         support.respondToRead(
                 exchange,
-                support.readLatest(),
                 read -> new PolicyVersionsResponse(versions(read.view()).stream()
-                        .map(version -> new PolicyVersionInfo(
-                                version.number(),
-                                version.since(),
-                                author(read.view(), version),
-                                version.policy() == null
-                                        ? null
-                                        : version.policy().rules().size(),
-                                version.policy()))
+                        .map(version -> versionInfo(read.view(), version))
                         .toList()));
+    }
+
+    private static PolicyVersionInfo versionInfo(FabricView view, PolicyVersion version) {
+        AccessPolicy policy = version.policy();
+        Integer rules = policy == null ? null : policy.rules().size();
+        return new PolicyVersionInfo(version.number(), version.since(), author(view, version), rules, policy);
     }
 
     void test(RestExchange exchange) {
         AccessPolicy policy = parsePolicy(exchange);
         support.respondToRead(
-                exchange,
-                support.readLatest(),
-                read -> effect(policy, activePolicy(read.view()).orElse(null), read.view()));
+                exchange, read -> impact(policy, activePolicy(read.view()).orElse(null), read.view()));
     }
 
-    /**
-     * Parses and validates the access policy in the request body.
-     *
-     * @throws ProblemDetailsException if the policy is invalid, regardless of which nodes exist
-     */
     private static AccessPolicy parsePolicy(RestExchange exchange) {
-        AccessPolicy policy = RestEndpointHelper.parseBody(exchange, AccessPolicy.class);
+        AccessPolicy policy = exchange.parseBody(AccessPolicy.class);
         policy.validationError().ifPresent(problem -> {
-            throw RestEndpointHelper.invalid(problem.toString());
+            throw invalid(problem.toString());
         });
         return policy;
     }
 
-    /**
-     * Computes the impact of an access policy on the current nodes, compared with the previous policy.
-     *
-     * @param previous the previous policy, or null if there was none
-     */
-    private static PolicyImpact effect(AccessPolicy policy, @Nullable AccessPolicy previous, FabricView view) {
+    private static PolicyImpact impact(AccessPolicy policy, @Nullable AccessPolicy previous, FabricView view) {
         PolicyEvaluator check = new PolicyEvaluator(policy, nodes(view));
         PolicyEvaluator.ConnectivityChange change = check.impactComparedTo(previous);
         return new PolicyImpact(
@@ -153,8 +137,7 @@ final class AccessPolicyResource {
         List<String> failures =
                 new PolicyEvaluator(policy, nodes(context.fabric().view())).runTests();
         if (!failures.isEmpty()) {
-            throw RestEndpointHelper.invalid(
-                    "access policy failed its tests and was not applied: " + String.join("; ", failures));
+            throw invalid("access policy failed its tests and was not applied: " + String.join("; ", failures));
         }
         submit(exchange, policy);
     }
@@ -165,28 +148,23 @@ final class AccessPolicyResource {
 
     /**
      * Replaces the access policy and responds with the impact of the change. A retry gets the original response,
-     * because the effect is computed against the version preceding the one that the command created.
+     * because it is compared with the version before the one that the command created.
      */
     private void submit(RestExchange exchange, @Nullable AccessPolicy policy) {
-        RequestId requestId = RestEndpointHelper.requestId(exchange);
-        support.respondAsync(
-                exchange,
-                context.fabric().submit(exchange.caller().actor(), requestId, new Command.SetPolicy(policy)),
-                200,
-                outcome -> {
-                    int number = outcome.orThrow().events().stream()
-                            .filter(Event.PolicySet.class::isInstance)
-                            .map(event -> ((Event.PolicySet) event).number())
-                            .findFirst()
-                            .orElse(0);
-                    FabricView view = context.fabric().view();
-                    AccessPolicy previous = versions(view).stream()
-                            .filter(version -> version.number() == number - 1)
-                            .findFirst()
-                            .map(PolicyVersion::policy)
-                            .orElse(null);
-                    return effect(policy == null ? ALLOW_ALL : policy, previous, view);
-                });
+        support.respondAsync(exchange, support.submit(exchange, new Command.SetPolicy(policy)), 200, outcome -> {
+            int number = outcome.orThrow().events().stream()
+                    .filter(Event.PolicySet.class::isInstance)
+                    .map(event -> ((Event.PolicySet) event).number())
+                    .findFirst()
+                    .orElse(0);
+            FabricView view = context.fabric().view();
+            AccessPolicy previous = versions(view).stream()
+                    .filter(version -> version.number() == number - 1)
+                    .findFirst()
+                    .map(PolicyVersion::policy)
+                    .orElse(null);
+            return impact(policy == null ? ALLOW_ALL : policy, previous, view);
+        });
     }
 
     void explain(RestExchange exchange) {
@@ -196,9 +174,9 @@ final class AccessPolicyResource {
         try {
             ports = PortRange.parse(requiredParam(exchange, "port"));
         } catch (IllegalArgumentException e) {
-            throw RestEndpointHelper.invalid("invalid query parameter 'port': " + e.getMessage());
+            throw invalid("invalid query parameter 'port': " + e.getMessage());
         }
-        support.respondToRead(exchange, support.readLatest(), read -> explain(read.view(), from, to, ports));
+        support.respondToRead(exchange, read -> explain(read.view(), from, to, ports));
     }
 
     private PolicyExplanation explain(FabricView view, String from, String to, PortRange ports) {
@@ -210,11 +188,10 @@ final class AccessPolicyResource {
         }
         OptionalInt rule = new PolicyEvaluator(policy, List.of()).firstMatchingRule(source, target, ports);
         if (rule.isPresent()) {
-            return new PolicyExplanation(
-                    true,
-                    "rule " + (rule.getAsInt() + 1) + " allows it: "
-                            + policy.rules().get(rule.getAsInt()),
-                    rule.getAsInt() + 1);
+            int index = rule.getAsInt();
+            String reason =
+                    "rule " + (index + 1) + " allows it: " + policy.rules().get(index);
+            return new PolicyExplanation(true, reason, index + 1);
         }
         String warning = target.name() == null
                 ? ""
@@ -234,15 +211,9 @@ final class AccessPolicyResource {
             Address address = Address.parse(text);
             return view.node(address).map(FlowEndpoint::of).orElseGet(() -> FlowEndpoint.of(address.toPrefix()));
         } catch (IllegalArgumentException e) {
-            return text.indexOf('/') < 0 ? FlowEndpoint.of(NodeResource.find(view, text)) : parseSubnet(text);
-        }
-    }
-
-    private static FlowEndpoint parseSubnet(String text) {
-        try {
-            return FlowEndpoint.of(Prefix.parse(text));
-        } catch (IllegalArgumentException e) {
-            throw RestEndpointHelper.invalid(String.valueOf(e.getMessage()));
+            return text.indexOf('/') < 0
+                    ? FlowEndpoint.of(NodeResource.find(view, text))
+                    : FlowEndpoint.of(validated(() -> Prefix.parse(text)));
         }
     }
 
@@ -250,6 +221,6 @@ final class AccessPolicyResource {
         return Stream.ofNullable(exchange.queryParam(name))
                 .filter(value -> !value.isBlank())
                 .findFirst()
-                .orElseThrow(() -> RestEndpointHelper.invalid("query parameter '" + name + "' is required"));
+                .orElseThrow(() -> invalid("query parameter '" + name + "' is required"));
     }
 }

@@ -1,15 +1,15 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.overloaded;
+
 import io.wgfabric.core.state.model.FabricState;
-import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.concurrent.Semaphore;
 
 /** Handles {@code GET /v1/backup}: returns an encrypted copy of the latest quorum-confirmed state. */
 final class BackupResource {
-    /** A semaphore that allows only one backup at a time. Each backup uses several times the state's size in memory. */
+    /** Allows only one backup at a time, because each uses several times the state's size in memory. */
     private final Semaphore permit = new Semaphore(1);
 
     private final RestApiContext context;
@@ -22,8 +22,7 @@ final class BackupResource {
 
     void backup(RestExchange exchange) {
         if (!permit.tryAcquire()) {
-            throw new ProblemDetailsException(
-                    503, ProblemType.OVERLOADED, "another backup is in progress; retry later");
+            throw overloaded("another backup is in progress; retry later");
         }
         support.respondWithBytes(exchange, context.fabric().freshState(), this::seal, permit::release);
     }

@@ -4,11 +4,10 @@ import io.wgfabric.api.node.Node;
 import io.wgfabric.core.manager.CertificateIssuer;
 import io.wgfabric.core.wire.CertificateRequest;
 import io.wgfabric.manager.rest.routing.ApiCaller;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.security.cert.X509Certificate;
 
-/** REST endpoint at which a member renews its certificate. */
+/** REST endpoint at which a node renews its certificate. */
 final class CertificateResource {
     private final CertificateIssuer issuer;
 
@@ -17,15 +16,14 @@ final class CertificateResource {
     }
 
     void renew(RestExchange exchange) {
-        CertificateRequest request = RestEndpointHelper.parseBody(exchange, CertificateRequest.class);
+        CertificateRequest request = exchange.parseBody(CertificateRequest.class);
         X509Certificate[] chain = exchange.request().certificates();
         if (chain == null) {
             throw new IllegalStateException("cannot renew the certificate: the request was authenticated"
                     + " as a cluster member but has no TLS client certificate");
         }
-        exchange.header("Cache-Control", "no-store");
-        RestEndpointHelper.sendJson(
-                exchange, 200, issuer.renew(node(exchange), chain[0].getPublicKey(), request.certificateRequest()));
+        exchange.noStore();
+        exchange.sendJson(200, issuer.renew(node(exchange), chain[0].getPublicKey(), request.certificateRequest()));
     }
 
     private static Node node(RestExchange exchange) {

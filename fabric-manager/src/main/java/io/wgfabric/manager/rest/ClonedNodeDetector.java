@@ -29,11 +29,7 @@ final class ClonedNodeDetector {
     /** An agent process, with the source address and time of its last heartbeat. */
     private record AgentSighting(String instanceId, String address, long seenAt) {}
 
-    /**
-     * The last two agent processes seen for a node.
-     *
-     * @param conflictAt when the earlier process reappeared
-     */
+    /** The last two agent processes seen for a node, and when the earlier one reappeared. */
     private record SightingHistory(
             AgentSighting latest,
             @Nullable AgentSighting previous,
@@ -50,11 +46,6 @@ final class ClonedNodeDetector {
         lastCleanup.set(ticker.getAsLong());
     }
 
-    /**
-     * Records which agent process sent a node's heartbeat, and from which address.
-     *
-     * @param instanceId the agent's process instance ID, or null if the node does not report one
-     */
     void onHeartbeat(NodeId node, @Nullable String instanceId, String address) {
         if (instanceId != null) {
             boolean alreadyDetected = warningFor(node).isPresent();
@@ -95,13 +86,10 @@ final class ClonedNodeDetector {
         if (history == null || other == null || conflictAt == null || ticker.getAsLong() - conflictAt > WINDOW_NANOS) {
             return Optional.empty();
         }
-        String first = history.latest().address().compareTo(other.address()) < 0
-                ? history.latest().address()
-                : other.address();
-        String second = first.equals(history.latest().address())
-                ? other.address()
-                : history.latest().address();
-        return Optional.of(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX + ", " + first + " and " + second
+        String first = history.latest().address();
+        String second = other.address();
+        String addresses = first.compareTo(second) < 0 ? first + " and " + second : second + " and " + first;
+        return Optional.of(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX + ", " + addresses
                 + ", probably because its host was cloned: on the clone,"
                 + " delete the node's data directory and join again");
     }

@@ -1,10 +1,12 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated;
+
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.net.DnsRecord;
 import io.wgfabric.api.net.DnsSettings;
 import io.wgfabric.api.node.Node;
@@ -19,18 +21,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for DNS records, the cluster domain and upstream servers. */
-final class DnsResource {
-
-    private final RestApiContext context;
-    private final RestEndpointHelper support;
-
-    DnsResource(RestApiContext context, RestEndpointHelper support) {
-        this.context = context;
-        this.support = support;
-    }
+record DnsResource(RestApiContext context, RestEndpointHelper support) {
 
     void list(RestExchange exchange) {
-        support.respondToRead(exchange, support.readLatest(), read -> toResponse(read.view(), read.staleFlag()));
+        support.respondToRead(exchange, read -> toResponse(read.view(), read.staleFlag()));
     }
 
     private static DnsResponse toResponse(FabricView view, @Nullable Boolean stale) {
@@ -50,46 +44,31 @@ final class DnsResource {
     }
 
     void add(RestExchange exchange) {
-        AddDnsRecordRequest body = RestEndpointHelper.parseBody(exchange, AddDnsRecordRequest.class);
+        AddDnsRecordRequest body = exchange.parseBody(AddDnsRecordRequest.class);
         DnsRecord record;
         try {
             record = new DnsRecord(body.name(), body.target());
         } catch (IllegalArgumentException e) {
-            throw RestEndpointHelper.invalid("field 'target' must be an IP address or a node name");
+            throw invalid("field 'target' must be an IP address or a node name");
         }
         submit(exchange, new Command.ChangeDns(null, List.of(record), List.of()));
     }
 
     void remove(RestExchange exchange) {
-        NodeName name;
-        try {
-            name = new NodeName(exchange.pathParam("name"));
-        } catch (IllegalArgumentException e) {
-            throw RestEndpointHelper.invalid(String.valueOf(e.getMessage()));
-        }
+        NodeName name = validated(() -> new NodeName(exchange.pathParam("name")));
         submit(exchange, new Command.ChangeDns(null, List.of(), List.of(name)));
     }
 
     void setDomain(RestExchange exchange) {
-        submit(
-                exchange,
-                new Command.ChangeDns(
-                        RestEndpointHelper.parseBody(exchange, SetDomainRequest.class)
-                                .domain(),
-                        List.of(),
-                        List.of()));
+        String domain = exchange.parseBody(SetDomainRequest.class).domain();
+        submit(exchange, new Command.ChangeDns(domain, List.of(), List.of()));
     }
 
     void setUpstream(RestExchange exchange) {
-        submit(exchange, new Command.SetUpstream(RestEndpointHelper.parseBody(exchange, DnsSettings.Upstream.class)));
+        submit(exchange, new Command.SetUpstream(exchange.parseBody(DnsSettings.Upstream.class)));
     }
 
     private void submit(RestExchange exchange, Command command) {
-        RequestId requestId = RestEndpointHelper.requestId(exchange);
-        support.respondAsync(
-                exchange, context.fabric().submit(exchange.caller().actor(), requestId, command), 200, outcome -> {
-                    outcome.orThrow();
-                    return toResponse(context.fabric().view(), null);
-                });
+        support.respondToCommand(exchange, command, 200, view -> toResponse(view, null));
     }
 }

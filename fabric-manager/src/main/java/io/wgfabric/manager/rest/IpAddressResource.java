@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
+
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeName;
@@ -15,43 +17,29 @@ import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for address pools, leases and reservations. */
-final class IpAddressResource {
+record IpAddressResource(RestApiContext context, RestEndpointHelper support) {
     private static final int MAX_LIMIT = 1_000;
 
-    private final RestApiContext context;
-    private final RestEndpointHelper support;
-
-    IpAddressResource(RestApiContext context, RestEndpointHelper support) {
-        this.context = context;
-        this.support = support;
-    }
-
-    /** Handles {@code GET /v1/ipam/pools}: lists the pools in allocation order. */
     void listPools(RestExchange exchange) {
-        support.respondToRead(exchange, support.readLatest(), read -> {
+        support.respondToRead(exchange, read -> {
             List<PoolUsage> pools = read.view().pools();
-            return RestEndpointHelper.page(
-                    exchange,
-                    read,
-                    IntStream.range(0, pools.size()).boxed(),
-                    index -> String.format(Locale.ROOT, "%03d", index),
-                    pools::get);
+            Stream<Integer> indexes = IntStream.range(0, pools.size()).boxed();
+            return exchange.page(read, indexes, index -> String.format(Locale.ROOT, "%03d", index), pools::get);
         });
     }
 
-    /** Handles {@code GET /v1/ipam/addresses}: lists the addresses that are in use or were released. */
     void listAddresses(RestExchange exchange) {
-        int limit = RestEndpointHelper.numberParam(exchange, "limit", MAX_LIMIT, 1, MAX_LIMIT);
+        int limit = exchange.numberParam("limit", MAX_LIMIT, 1, MAX_LIMIT);
         String text = exchange.queryParam("after");
         Address after = text == null
                 ? null
                 : parse(text, "query parameter 'after' must be the last address of the previous page");
-        support.respondToRead(exchange, support.readLatest(), read -> page(read, after, limit));
+        support.respondToRead(exchange, read -> page(read, after, limit));
     }
 
     private static Page<AddressInfo> page(RestEndpointHelper.ReadResult read, @Nullable Address after, int limit) {
@@ -64,12 +52,11 @@ final class IpAddressResource {
     }
 
     void addPool(RestExchange exchange) {
-        Prefix pool =
-                RestEndpointHelper.parseBody(exchange, AddPoolRequest.class).pool();
+        Prefix pool = exchange.parseBody(AddPoolRequest.class).pool();
         if (pool == null) {
-            throw RestEndpointHelper.invalid("field 'pool' must be a prefix such as 10.81.0.0/16");
+            throw invalid("field 'pool' must be a prefix such as 10.81.0.0/16");
         }
-        submit(
+        support.respondToCommand(
                 exchange,
                 new Command.AddPool(pool),
                 201,
@@ -80,31 +67,19 @@ final class IpAddressResource {
     }
 
     void reserve(RestExchange exchange) {
-        ReserveAddressRequest body = RestEndpointHelper.parseBody(exchange, ReserveAddressRequest.class);
+        ReserveAddressRequest body = exchange.parseBody(ReserveAddressRequest.class);
         Address address = body.address();
         NodeName name = body.name();
         if (address == null || name == null) {
-            throw RestEndpointHelper.invalid(
-                    "fields 'address' and 'name' are required to reserve an address for a node");
+            throw invalid("fields 'address' and 'name' are required to reserve an address for a node");
         }
-        submit(exchange, new Command.ReserveAddress(address, name), 201, view -> row(view, address));
+        support.respondToCommand(exchange, new Command.ReserveAddress(address, name), 201, view -> row(view, address));
     }
 
     void release(RestExchange exchange) {
         Address address = parse(
                 exchange.pathParam("address"), "invalid IP address: expected a value such as 10.80.0.9 or fd00::9");
-        submit(exchange, new Command.ReleaseAddress(address), 200, view -> row(view, address));
-    }
-
-    private void submit(RestExchange exchange, Command command, int status, Function<FabricView, Object> toResponse) {
-        support.respondAsync(
-                exchange,
-                context.fabric().submit(exchange.caller().actor(), RestEndpointHelper.requestId(exchange), command),
-                status,
-                outcome -> {
-                    outcome.orThrow();
-                    return toResponse.apply(context.fabric().view());
-                });
+        support.respondToCommand(exchange, new Command.ReleaseAddress(address), 200, view -> row(view, address));
     }
 
     private static AddressInfo row(FabricView view, Address address) {
@@ -113,10 +88,7 @@ final class IpAddressResource {
                 .orElseThrow(IpAddressResource::missingAfterCommit);
     }
 
-    /**
-     * Returns the exception to throw if a command was committed but its result is missing from the state. Unreachable,
-     * because pools are never removed.
-     */
+    // Unreachable, because pools are never removed.
     private static IllegalStateException missingAfterCommit() {
         return new IllegalStateException(
                 "the address pool change was committed, but its result is missing from the cluster state");
@@ -126,7 +98,7 @@ final class IpAddressResource {
         try {
             return Address.parse(text);
         } catch (IllegalArgumentException e) {
-            throw RestEndpointHelper.invalid(errorMessage);
+            throw invalid(errorMessage);
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
+
 import io.wgfabric.api.Command.RevokeToken;
 import io.wgfabric.api.CreateTokenRequest;
 import io.wgfabric.api.FabricView;
@@ -18,32 +20,23 @@ import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 
 /** REST endpoints for join tokens. */
-final class JoinTokenResource {
-
-    private final RestApiContext context;
-    private final RestEndpointHelper support;
-
-    JoinTokenResource(RestApiContext context, RestEndpointHelper support) {
-        this.context = context;
-        this.support = support;
-    }
+record JoinTokenResource(RestApiContext context, RestEndpointHelper support) {
 
     void create(RestExchange exchange) {
-        Actor actor = exchange.caller().actor();
-        RequestId requestId = RestEndpointHelper.requestId(exchange);
-        CreateTokenRequest body = RestEndpointHelper.parseBody(exchange, CreateTokenRequest.class);
+        Actor actor = exchange.actor();
+        RequestId requestId = exchange.requestId();
+        CreateTokenRequest body = exchange.parseBody(CreateTokenRequest.class);
         TokenIssuer issuer = context.tokens();
-        exchange.header("Cache-Control", "no-store");
+        exchange.noStore();
         CompletionStage<?> ready = Role.DEVICE.text().equals(body.role())
                 ? context.devices().ensureGateways(false)
                 : CompletableFuture.completedStage(null);
-        support.respondAsync(
-                exchange,
-                ready.thenCompose(ignored -> issuer.issue(actor, requestId, body)),
-                201,
-                this::createdResponse);
+        CompletionStage<TokenIssuer.IssuedToken> issued =
+                ready.thenCompose(ignored -> issuer.issue(actor, requestId, body));
+        support.respondAsync(exchange, issued, 201, this::createdResponse);
     }
 
     /** Builds the response for a new token. A device cannot run the CLI, so its user gets a link to the web UI. */
@@ -52,49 +45,35 @@ final class JoinTokenResource {
             return TokenInfo.CreateTokenResponse.of(row(issued.token()), issued.text());
         }
         String link = "https://" + context.apiAddress() + WebUiAssets.PATH + "#join=" + issued.text();
-        return new TokenInfo.CreateTokenResponse(
-                row(issued.token()),
-                issued.text(),
-                link,
-                QrImage.of(link).map(QrImage::svg).orElse(null));
+        String qrCode = QrImage.of(link).map(QrImage::svg).orElse(null);
+        return new TokenInfo.CreateTokenResponse(row(issued.token()), issued.text(), link, qrCode);
     }
 
     void list(RestExchange exchange) {
-        support.respondToRead(
-                exchange,
-                support.readLatest(),
-                read -> RestEndpointHelper.page(
-                        exchange,
-                        read,
-                        read.view().tokens().stream(),
-                        token -> token.id().text(),
-                        this::row));
+        support.respondToRead(exchange, read -> {
+            Stream<Token> tokens = read.view().tokens().stream();
+            return exchange.page(read, tokens, token -> token.id().text(), this::row);
+        });
     }
 
     void show(RestExchange exchange) {
         TokenId id = parseId(exchange);
         support.respondToRead(
-                exchange,
-                support.readLatest(),
-                read -> row(find(read.view(), id)).withJoinedNodes(read.view(), read.staleFlag()));
+                exchange, read -> row(find(read.view(), id)).withJoinedNodes(read.view(), read.staleFlag()));
     }
 
     void revoke(RestExchange exchange) {
         TokenId id = parseId(exchange);
-        RevokeToken command = new RevokeToken(id, RestEndpointHelper.booleanParam(exchange, "cascade"));
-        support.respondAsync(
-                exchange,
-                context.fabric().submit(exchange.caller().actor(), RestEndpointHelper.requestId(exchange), command),
-                200,
-                outcome -> {
-                    // An unknown token means 403 for a joining node, but 404 here.
-                    if (outcome instanceof Outcome.Rejected rejected
-                            && rejected.rejection().reason() == Rejection.Reason.TOKEN_UNKNOWN) {
-                        throw notFound(id.text());
-                    }
-                    outcome.orThrow();
-                    return row(find(context.fabric().view(), id));
-                });
+        RevokeToken command = new RevokeToken(id, exchange.booleanParam("cascade"));
+        support.respondAsync(exchange, support.submit(exchange, command), 200, outcome -> {
+            // An unknown token means 403 for a joining node, but 404 here.
+            if (outcome instanceof Outcome.Rejected rejected
+                    && rejected.rejection().reason() == Rejection.Reason.TOKEN_UNKNOWN) {
+                throw notFound(id.text());
+            }
+            outcome.orThrow();
+            return row(find(context.fabric().view(), id));
+        });
     }
 
     private TokenInfo row(Token token) {
@@ -108,8 +87,7 @@ final class JoinTokenResource {
     private static TokenId parseId(RestExchange exchange) {
         String text = exchange.pathParam("id");
         if (!TokenId.isValid(text)) {
-            throw RestEndpointHelper.invalid(
-                    "invalid token ID: expected a value such as t-0123456789abc; see 'fabric token list'");
+            throw invalid("invalid token ID: expected a value such as t-0123456789abc; see 'fabric token list'");
         }
         return new TokenId(text);
     }

@@ -24,17 +24,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntSupplier;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** The Prometheus metrics of a manager. No label value is controlled by callers. Thread-safe. */
 final class ManagerMetrics implements AutoCloseable {
-    private static final Duration[] BUCKETS = {
-        Duration.ofMillis(10),
-        Duration.ofMillis(50),
-        Duration.ofMillis(200),
-        Duration.ofSeconds(1),
-        Duration.ofSeconds(5)
-    };
+    private static final Duration[] BUCKETS = LongStream.of(10, 50, 200, 1_000, 5_000)
+            .mapToObj(Duration::ofMillis)
+            .toArray(Duration[]::new);
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
@@ -73,30 +70,27 @@ final class ManagerMetrics implements AutoCloseable {
                 "fabric.tokens",
                 "Number of join tokens in the replicated state",
                 c -> c.fabric().view().tokens().size());
-        FunctionCounter.builder(
-                        "fabric.replication.rejections",
-                        context,
-                        c -> c.fabric().log().rejectedMessageCount())
-                .description("Number of replication messages dropped because the sender was not authorized")
-                .register(registry);
+        counter(
+                "fabric.replication.rejections",
+                "Number of replication messages dropped because the sender was not authorized",
+                c -> c.fabric().log().rejectedMessageCount());
         gauge(
                 "fabric.audit.rejections.pending",
                 "Number of groups of rejected requests (by subject, reason"
                         + " and source address) not yet written to the audit log",
                 c -> c.refusals().pendingCount());
-        FunctionCounter.builder("fabric.netmap.drifts", context, c -> c.drift().count())
-                .description("Number of times a node's netmap stayed out of date for too long")
-                .register(registry);
-        FunctionCounter.builder(
-                        "fabric.netmap.rejections", context, c -> c.drift().rejectedCount())
-                .description("Number of netmaps that nodes reported to this manager as rejected")
-                .register(registry);
-        FunctionCounter.builder(
-                        "fabric.netmap.signatures",
-                        context,
-                        c -> c.keyring().signer().signatureCount())
-                .description("Number of netmaps and deltas that this manager signed with the active key")
-                .register(registry);
+        counter(
+                "fabric.netmap.drifts",
+                "Number of times a node's netmap stayed out of date for too long",
+                c -> c.drift().count());
+        counter(
+                "fabric.netmap.rejections",
+                "Number of netmaps that nodes reported to this manager as rejected",
+                c -> c.drift().rejectedCount());
+        counter(
+                "fabric.netmap.signatures",
+                "Number of netmaps and deltas that this manager signed with the active key",
+                c -> c.keyring().signer().signatureCount());
         gauge(
                 "fabric.clock.offset.seconds",
                 "Seconds by which this manager's clock is ahead of the other managers' clocks",
@@ -115,33 +109,31 @@ final class ManagerMetrics implements AutoCloseable {
                 c -> c.fabric().view().cluster().flatMap(Cluster::accessPolicy).isEmpty()
                         ? 0
                         : countUnfilteredNodes(c));
-        gauge("fabric.raft.term", "Current Raft term", c -> logStatus(c).term());
-        gauge(
+        raftGauge("fabric.raft.term", "Current Raft term", RaftMemberStatus::term);
+        raftGauge(
                 "fabric.raft.leader",
                 "1 if this manager is the Raft leader, otherwise 0",
-                c -> logStatus(c).isLeader() ? 1 : 0);
-        gauge(
+                log -> log.isLeader() ? 1 : 0);
+        raftGauge(
                 "fabric.raft.leader.known",
                 "1 if this manager knows the current Raft leader, otherwise 0",
-                c -> logStatus(c).leader() == null ? 0 : 1);
-        gauge(
+                log -> log.leader() == null ? 0 : 1);
+        raftGauge(
                 "fabric.raft.voters",
                 "Number of voting managers",
-                c -> logStatus(c).voters().size());
-        gauge(
+                log -> log.voters().size());
+        raftGauge(
                 "fabric.raft.voters.connected",
                 "Number of voting managers connected to this manager, including itself",
-                c -> logStatus(c).voters().stream()
-                        .filter(logStatus(c).connected()::contains)
-                        .count());
-        gauge(
+                log -> log.voters().stream().filter(log.connected()::contains).count());
+        raftGauge(
                 "fabric.raft.commit.index",
                 "Index of the last committed Raft log entry",
-                c -> logStatus(c).commitIndex());
-        gauge(
+                RaftMemberStatus::commitIndex);
+        raftGauge(
                 "fabric.raft.applied.index",
                 "Index of the last applied Raft log entry",
-                c -> logStatus(c).appliedIndex());
+                RaftMemberStatus::appliedIndex);
         gauge(
                 "fabric.raft.snapshot.bytes",
                 "Size of the latest Raft snapshot on this manager's disk",
@@ -186,8 +178,12 @@ final class ManagerMetrics implements AutoCloseable {
                 .count();
     }
 
-    private static RaftMemberStatus logStatus(RestApiContext context) {
-        return context.fabric().log().status();
+    private void raftGauge(String name, String description, ToDoubleFunction<RaftMemberStatus> value) {
+        gauge(name, description, c -> value.applyAsDouble(c.fabric().log().status()));
+    }
+
+    private void counter(String name, String description, ToDoubleFunction<RestApiContext> value) {
+        FunctionCounter.builder(name, context, value).description(description).register(registry);
     }
 
     void recordJoin(@Nullable Throwable failure, long nanos) {
@@ -195,22 +191,13 @@ final class ManagerMetrics implements AutoCloseable {
         (failure == null ? acceptedJoins : rejectedJoins).increment();
     }
 
-    /**
-     * Registers the gauge of unauthenticated connections.
-     *
-     * @param count supplies the number of unauthenticated connections
-     */
     void registerUnauthenticatedGauge(IntSupplier count) {
         Gauge.builder("fabric.connections.unauthenticated", count::getAsInt)
                 .description("Number of open unauthenticated connections")
                 .register(registry);
     }
 
-    /**
-     * Records the metrics of a completed HTTP request, other than a netmap update stream.
-     *
-     * @param route the path template from the route table
-     */
+    /** Records the latency of a completed HTTP request. The route is a path template, not the actual path. */
     void recordRequest(String method, String route, int status, long nanos) {
         Timer.builder("fabric.http.requests")
                 .description("HTTP request latency by route")
@@ -220,29 +207,19 @@ final class ManagerMetrics implements AutoCloseable {
                 .record(nanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Counts a connection that was closed for exceeding a limit. */
     void recordDroppedConnection() {
         droppedConnections.increment();
     }
 
-    /** Records how long it took to send a netmap update to one node. */
     void recordFanOut(long nanos) {
         fanOut.record(nanos, TimeUnit.NANOSECONDS);
     }
 
-    /**
-     * Counts a rejected request by problem type.
-     *
-     * @param slug one of the fixed problem types
-     */
     void recordRejection(String slug) {
         rejectionCounter(slug).increment();
     }
 
-    /**
-     * Returns the counter of requests rejected with the given RFC 9457 problem type. All counters are registered at
-     * startup, because Prometheus sees no increase in a counter that first appears with the value 1.
-     */
+    // All counters are registered at startup: Prometheus sees no increase in one that first appears with the value 1.
     private Counter rejectionCounter(String slug) {
         return rejections.computeIfAbsent(
                 slug,
@@ -252,7 +229,6 @@ final class ManagerMetrics implements AutoCloseable {
                         .register(registry));
     }
 
-    /** Returns the metrics in the Prometheus text format. */
     String scrape() {
         StatusResource.countByStatus(context, context.fabric().view()).forEach((status, count) -> {
             AtomicInteger gauge = nodeCounts.get(status);

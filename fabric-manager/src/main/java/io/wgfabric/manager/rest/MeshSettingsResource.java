@@ -1,9 +1,11 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated;
+
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.node.MeshSettings;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.Topology;
@@ -15,60 +17,39 @@ import io.wgfabric.core.wire.ApiResponses.MeshResponse;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.time.Duration;
+import java.util.concurrent.CompletionStage;
 
 /** REST endpoints for the cluster-wide mesh settings. */
-final class MeshSettingsResource {
-
-    private final RestApiContext context;
-    private final RestEndpointHelper support;
-
-    MeshSettingsResource(RestApiContext context, RestEndpointHelper support) {
-        this.context = context;
-        this.support = support;
-    }
+record MeshSettingsResource(RestApiContext context, RestEndpointHelper support) {
 
     void show(RestExchange exchange) {
-        support.respondToRead(exchange, support.readLatest(), read -> toResponse(read.view(), context.presence()));
+        support.respondToRead(exchange, read -> toResponse(read.view()));
     }
 
     void update(RestExchange exchange) {
-        MeshSettings settings = parseSettings(RestEndpointHelper.parseBody(exchange, MeshSettingsRequest.class));
-        RequestId requestId = RestEndpointHelper.requestId(exchange);
-        support.respondAsync(
-                exchange,
-                context.fabric().submit(exchange.caller().actor(), requestId, new Command.SetMeshPolicy(settings)),
-                200,
-                outcome -> {
-                    outcome.orThrow();
-                    return toResponse(context.fabric().view(), context.presence());
-                });
+        MeshSettings settings = parseSettings(exchange.parseBody(MeshSettingsRequest.class));
+        support.respondToCommand(exchange, new Command.SetMeshPolicy(settings), 200, this::toResponse);
     }
 
     void setPresharedKeys(RestExchange exchange) {
-        boolean enabled = RestEndpointHelper.parseBody(exchange, SetPresharedKeysRequest.class)
-                .on();
-        RequestId requestId = RestEndpointHelper.requestId(exchange);
+        boolean enabled = exchange.parseBody(SetPresharedKeysRequest.class).on();
+        CompletionStage<?> change = context.preshared().set(exchange.actor(), exchange.requestId(), enabled);
         support.respondAsync(
-                exchange,
-                context.preshared().set(exchange.caller().actor(), requestId, enabled),
-                200,
-                keys -> toResponse(context.fabric().view(), context.presence()));
+                exchange, change, 200, keys -> toResponse(context.fabric().view()));
     }
 
     private static MeshSettings parseSettings(MeshSettingsRequest body) {
-        if (body.topology() == null) {
-            throw RestEndpointHelper.invalid("field 'topology' is required and must be mesh or hub");
+        String topology = body.topology();
+        if (topology == null) {
+            throw invalid("field 'topology' is required and must be mesh or hub");
         }
-        try {
-            return new MeshSettings(
-                    Topology.parse(body.topology()),
-                    body.rotateEverySeconds() == null ? null : Duration.ofSeconds(body.rotateEverySeconds()));
-        } catch (IllegalArgumentException e) {
-            throw RestEndpointHelper.invalid(String.valueOf(e.getMessage()));
-        }
+        Long seconds = body.rotateEverySeconds();
+        Duration rotateEvery = seconds == null ? null : Duration.ofSeconds(seconds);
+        return validated(() -> new MeshSettings(Topology.parse(topology), rotateEvery));
     }
 
-    private static MeshResponse toResponse(FabricView view, NodePresenceTracker presence) {
+    private MeshResponse toResponse(FabricView view) {
+        NodePresenceTracker presence = context.presence();
         MeshSettings settings = view.cluster().map(Cluster::meshSettings).orElse(MeshSettings.DEFAULT);
         PresharedKeyState preshared = view.cluster().map(Cluster::presharedKeys).orElse(PresharedKeyState.INITIAL);
         Duration rotationInterval = settings.rotateEvery();

@@ -1,14 +1,14 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.overloaded;
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.unavailable;
+
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
-import io.wgfabric.core.wire.ProblemType;
-import io.wgfabric.manager.http.RestResponse;
 import io.wgfabric.manager.rest.routing.ApiCaller;
 import io.wgfabric.manager.rest.routing.ApiRoute;
-import io.wgfabric.manager.rest.routing.ProblemDetailsException;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import io.wgfabric.manager.rest.watch.NetmapStream;
 import io.wgfabric.manager.rest.watch.NetmapUpdate;
@@ -17,59 +17,42 @@ import java.time.Instant;
 import java.util.Objects;
 
 /** Handles {@code GET /v1/watch}, which streams netmap updates as JSON lines. */
-final class NetmapStreamResource {
-    /** The maximum length of the netmap signing key's thumbprint in a request: SHA-256 in Base64url. */
+record NetmapStreamResource(NetmapUpdateSender broadcaster, ManagerMetrics metrics) {
+    /** The length of a signing key's thumbprint: SHA-256 in Base64url. */
     private static final int MAX_SIGNER_LENGTH = 43;
-
-    private final NetmapUpdateSender broadcaster;
-    private final ManagerMetrics metrics;
-
-    NetmapStreamResource(NetmapUpdateSender broadcaster, ManagerMetrics metrics) {
-        this.broadcaster = broadcaster;
-        this.metrics = metrics;
-    }
 
     void watch(RestExchange exchange) {
         NetmapUpdate.WatchPosition position = parsePosition(exchange);
         String unavailableReason = broadcaster.unavailableReason();
         if (unavailableReason != null) {
-            throw new ProblemDetailsException(503, ProblemType.UNAVAILABLE, unavailableReason);
+            throw unavailable(unavailableReason);
         }
         if (!(exchange.caller() instanceof ApiCaller.Member member)
                 || !broadcaster.hasRoom(member.node().id())) {
-            throw new ProblemDetailsException(
-                    503,
-                    ProblemType.OVERLOADED,
-                    "this manager has reached its watch stream limit; try another manager");
+            throw overloaded("this manager has reached its watch stream limit; try another manager");
         }
-        exchange.header("Content-Type", "application/x-ndjson").header("Cache-Control", "no-store");
+        exchange.header("Content-Type", "application/x-ndjson").noStore();
         if (exchange.request().method().equals(ApiRoute.GET)) {
             X509Certificate certificate =
                     Objects.requireNonNull(exchange.request().certificates())[0];
             int caGeneration = broadcaster.caGenerationOf(certificate);
             exchange.request().connection().disableTimeout();
-            exchange.stream(output -> serve(
-                    member.node().id(), position, certificate.getNotAfter().toInstant(), caGeneration, output));
+            NodeId node = member.node().id();
+            Instant expires = certificate.getNotAfter().toInstant();
+            exchange.stream(output -> {
+                NetmapStream stream = new NetmapStream(
+                        node,
+                        position,
+                        expires,
+                        caGeneration,
+                        output,
+                        broadcaster.writers(),
+                        metrics::recordFanOut,
+                        broadcaster::remove);
+                output.onDisconnect(stream::end);
+                broadcaster.add(stream);
+            });
         }
-    }
-
-    private void serve(
-            NodeId node,
-            NetmapUpdate.WatchPosition position,
-            Instant expires,
-            int caGeneration,
-            RestResponse.StreamOutput output) {
-        NetmapStream stream = new NetmapStream(
-                node,
-                position,
-                expires,
-                caGeneration,
-                output,
-                broadcaster.writers(),
-                metrics::recordFanOut,
-                broadcaster::remove);
-        output.onDisconnect(stream::end);
-        broadcaster.add(stream);
     }
 
     /** Parses which netmap version the node already has, or returns {@code NONE} if the request names none. */
@@ -86,9 +69,9 @@ final class NetmapStreamResource {
                 return new NetmapUpdate.WatchPosition(version, signer);
             }
         } catch (IllegalArgumentException e) {
-            throw RestEndpointHelper.invalid("query parameters 'epoch' and 'revision' must be non-negative integers");
+            throw invalid("query parameters 'epoch' and 'revision' must be non-negative integers");
         }
-        throw RestEndpointHelper.invalid("query parameters 'epoch' and 'revision' must be set together; 'signer'"
+        throw invalid("query parameters 'epoch' and 'revision' must be set together; 'signer'"
                 + " requires both and must be the thumbprint of a netmap signing key");
     }
 }

@@ -7,6 +7,7 @@ import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.RemovedNode;
+import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.PublishedNetmap;
@@ -36,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends netmap updates to all nodes that have an open update stream to this manager. One thread detects a change, has
- * it signed and encoded once, and puts the same update in every stream's slot; other threads encrypt and send it. A
- * slow client therefore never blocks the state machine or other clients.
+ * it signed and encoded once, and hands it to every stream; other threads encrypt and send it. A slow client therefore
+ * never blocks the state machine or other clients.
  */
 public final class NetmapUpdateSender implements AutoCloseable {
     /** Idle time after which a stream is pinged, so that both ends know it is alive. */
@@ -49,17 +50,14 @@ public final class NetmapUpdateSender implements AutoCloseable {
     /** Time without a leader after which all clients are dropped, so that they switch to an up-to-date manager. */
     static final Duration LEADERLESS_TIMEOUT = Duration.ofSeconds(5);
 
-    /**
-     * The minimum time for which further changes are batched after a netmap update is sent. It is longer with many
-     * clients, or none.
-     */
+    /** The minimum time between two netmap updates, during which changes are batched. */
     public static final Duration MIN_BATCH_DELAY = Duration.ofMillis(20);
 
     /** Maximum time for which changes are batched while clients are connected. */
     private static final Duration MAX_BATCH_DELAY = Duration.ofMillis(500);
 
     /**
-     * Time for which changes are batched while no client is connected. They are still signed, because many clients may
+     * The time between two netmap updates while no client is connected. They are still signed, because many clients may
      * connect at once and deltas are smaller than a full netmap.
      */
     public static final Duration IDLE_BATCH_DELAY = Duration.ofSeconds(5);
@@ -76,21 +74,15 @@ public final class NetmapUpdateSender implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(NetmapUpdateSender.class.getName());
 
     /**
-     * The last message of a netmap stream, which tells the node why the stream ends.
-     *
-     * @param gone why the node receives no more updates
-     * @param epoch the epoch of the state that excludes the node
-     * @param revision the revision of that state; a node that knows a newer one ignores the message
+     * The last message of a netmap stream, which tells a node why it is excluded as of which state version. A node that
+     * knows a newer version ignores it.
      */
     private record GoneMessage(String gone, long epoch, Revision revision) {}
 
     private final RestApiContext context;
     private final Set<NetmapStream> streams = ConcurrentHashMap.newKeySet();
 
-    /**
-     * The netmap streams of nodes that await an operator's approval. Changes to their status do not appear in any
-     * netmap.
-     */
+    /** The streams of nodes that await an operator's approval. No netmap reflects changes to their status. */
     private final Set<NetmapStream> pendingStreams = ConcurrentHashMap.newKeySet();
 
     private final FairConnectionLimiter<NetmapStream> limiter;
@@ -100,35 +92,18 @@ public final class NetmapUpdateSender implements AutoCloseable {
     private final Fabric.Subscription subscription;
     private final long stallNanos;
 
-    /** The latest netmap. This field and the next two are confined to the publisher thread. */
+    // The next five fields are confined to the publisher thread.
     private @Nullable NetmapUpdate latest;
-
-    /** The netmap most recently sent to all streams. */
     private @Nullable NetmapUpdate lastBroadcast;
-
     private long publishedNanos = System.nanoTime() - MIN_BATCH_DELAY.toNanos();
-
-    /**
-     * Whether changes are being batched for longer because no client is connected; see {@link #IDLE_BATCH_DELAY}.
-     * Confined to the publisher thread.
-     */
     private boolean idleBatching;
-
-    /**
-     * The {@code System.nanoTime()} at which this manager last knew a Raft leader. Confined to the publisher thread.
-     */
     private long leaderSeenNanos = System.nanoTime();
 
     private volatile @Nullable String unavailableReason;
 
-    /**
-     * Creates a broadcaster.
-     *
-     * @param limit the maximum number of concurrent streams
-     */
-    NetmapUpdateSender(RestApiContext context, Duration stallTimeout, int limit) {
+    NetmapUpdateSender(RestApiContext context, Duration stallTimeout, int maxStreams) {
         this.context = context;
-        limiter = new FairConnectionLimiter<>(limit, MAX_STREAMS_PER_NODE, false);
+        limiter = new FairConnectionLimiter<>(maxStreams, MAX_STREAMS_PER_NODE, false);
         stallNanos = stallTimeout.toNanos();
         // Initialize before any change occurs; otherwise clients that already have this netmap would need a full one.
         latest = context.netmaps()
@@ -152,39 +127,28 @@ public final class NetmapUpdateSender implements AutoCloseable {
         return limiter.size();
     }
 
-    /** Returns why this manager cannot serve netmap streams, or null if it can. */
     @Nullable String unavailableReason() {
         return unavailableReason;
     }
 
-    /**
-     * Returns the version number (generation) of the CA that issued a verified certificate. Skips the lookup if the CA
-     * was never rotated.
-     */
+    /** Returns the sequence number of the CA that issued a verified certificate: 1 until the CA is first rotated. */
     int caGenerationOf(X509Certificate certificate) {
-        return context.fabric()
-                                .view()
-                                .signingKeyGenerations(SigningKeyType.AUTHORITY)
-                                .newest()
-                        == 1
-                ? 1
-                : context.keyring().trustBundle().generationOf(certificate);
+        SigningKeyGenerations cas = context.fabric().view().signingKeyGenerations(SigningKeyType.AUTHORITY);
+        return cas.newest() == 1 ? 1 : context.keyring().trustBundle().generationOf(certificate);
     }
 
     ExecutorService writers() {
         return writers;
     }
 
-    /** Returns whether a new stream from this node would be accepted. */
     boolean hasRoom(NodeId node) {
         return limiter.hasRoom(node.text());
     }
 
     /**
-     * Records a heartbeat from a node.
+     * Records a node's heartbeat and returns whether one of its netmap streams shows that it is alive.
      *
      * @param idle whether to {@linkplain NetmapStreamProber probe} the node's streams from now on
-     * @return whether one of the streams shows that the node is alive
      */
     boolean onHeartbeat(NodeId node, boolean idle) {
         boolean alive = false;
@@ -212,7 +176,6 @@ public final class NetmapUpdateSender implements AutoCloseable {
         onPublisher(() -> sendInitial(stream));
     }
 
-    /** Removes a netmap stream, so that it no longer counts toward the stream limits. */
     void remove(NetmapStream stream) {
         streams.remove(stream);
         pendingStreams.remove(stream);
@@ -220,8 +183,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
     }
 
     /**
-     * Sends the current netmap to a new stream only. Broadcasting here would multiply the traffic when many clients
-     * connect at once.
+     * Sends the current netmap to a new stream only, because a broadcast would multiply traffic in a reconnect storm.
      */
     private void sendInitial(NetmapStream stream) {
         FabricView view = context.fabric().view();
@@ -235,9 +197,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the current netmap, or null if there is none yet. The same instance is returned until the netmap changes.
-     */
+    /** Returns the current netmap, if any, as the same instance until it changes. */
     private @Nullable NetmapUpdate latestAt(FabricView view, StateVersion seen) {
         PublishedNetmap published = context.netmaps().at(view, seen).orElse(null);
         NetmapUpdate cached = latest;
@@ -247,7 +207,7 @@ public final class NetmapUpdateSender implements AutoCloseable {
         return latest;
     }
 
-    /** Returns the netmap update for a node: the shared one, or its own if it is a spoke (non-hub node). */
+    /** Returns the shared netmap update, or a node's own one if it has tunnels only to hubs and managers. */
     private NetmapUpdate updateFor(FabricView view, NetmapStream stream, NetmapUpdate shared) {
         if (!SpokeNetmapFactory.isSpoke(view, stream.node())) {
             return shared;
@@ -318,19 +278,16 @@ public final class NetmapUpdateSender implements AutoCloseable {
     }
 
     /**
-     * Returns the latest state version of the shared netmap that any connected node has received. The node may have
-     * received it from another manager. Spokes, which have their own netmaps, do not count. Versions ahead of this
-     * manager are ignored.
+     * Returns the newest version of the shared netmap that a connected node has received from any manager. Versions
+     * ahead of this manager are ignored.
      */
     private StateVersion latestClientVersion(FabricView view) {
         StateVersion stateVersion = view.stateVersion();
         StateVersion latestSeen = StateVersion.NONE;
         for (NetmapStream stream : streams) {
             StateVersion seen = stream.position().version();
-            if (SpokeNetmapFactory.isSpoke(view, stream.node())) {
-                continue;
-            }
-            if (latestSeen.isBefore(seen) && !stateVersion.isBefore(seen)) {
+            boolean isSpoke = SpokeNetmapFactory.isSpoke(view, stream.node());
+            if (!isSpoke && latestSeen.isBefore(seen) && !stateVersion.isBefore(seen)) {
                 latestSeen = seen;
             }
         }
@@ -374,11 +331,10 @@ public final class NetmapUpdateSender implements AutoCloseable {
             }
             Instant now = context.clock().instant();
             long nanos = System.nanoTime();
-            int oldestCaGeneration = context.fabric()
-                    .view()
-                    .signingKeyGenerations(SigningKeyType.AUTHORITY)
-                    .oldest();
-            byte[] ping = ping(context.fabric().view());
+            FabricView view = context.fabric().view();
+            int oldestCaGeneration =
+                    view.signingKeyGenerations(SigningKeyType.AUTHORITY).oldest();
+            byte[] ping = ping(view);
             for (NetmapStream stream : streams) {
                 if (stream.isExpired(now)) {
                     stream.drop("client certificate of the watch stream has expired");

@@ -9,69 +9,39 @@ import io.wgfabric.core.wire.ApiResponses.PairInfo;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.List;
-import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
-/**
- * REST endpoints that report connectivity between nodes. The data comes from heartbeats and is not confirmed by a
- * quorum.
- */
-final class NodeConnectivityResource {
+/** REST endpoints that report the tunnels between nodes. The data comes from heartbeats, not from a quorum. */
+record NodeConnectivityResource(RestApiContext context, RestEndpointHelper support) {
     /** Maximum number of nodes per page. In a mesh of 1,500 nodes, a full page is 4 MB. */
     static final int MAX_NODES = 100;
 
-    private static final String DIRECT = "direct";
-    private static final String RELAYED = "relayed";
-
-    private final RestApiContext context;
-    private final RestEndpointHelper support;
-
-    NodeConnectivityResource(RestApiContext context, RestEndpointHelper support) {
-        this.context = context;
-        this.support = support;
-    }
-
-    /** Handles {@code GET /v1/nodes/ID/pairs}: lists the status of one node's tunnels to its peers. */
     void listForNode(RestExchange exchange) {
         String idOrName = exchange.pathParam("id");
-        support.respondToRead(
-                exchange,
-                support.readForCaller(exchange),
-                read -> RestEndpointHelper.page(
-                        exchange,
-                        read,
-                        activePairs(read.view(), NodeResource.find(read.view(), idOrName)).stream(),
-                        report -> report.other().text(),
-                        report -> row(read.view(), report)));
+        support.respondToRead(exchange, support.readForCaller(exchange), read -> {
+            FabricView view = read.view();
+            Stream<TunnelReport> reports = activePairs(view, NodeResource.find(view, idOrName)).stream();
+            return exchange.page(read, reports, report -> report.other().text(), report -> row(view, report));
+        });
     }
 
-    /** Handles {@code GET /v1/mesh/pairs}: lists the status of the tunnels between all nodes. */
     void listForMesh(RestExchange exchange) {
-        support.respondToRead(
-                exchange,
-                support.readLatest(),
-                read -> RestEndpointHelper.page(
-                        exchange,
-                        MAX_NODES,
-                        read,
-                        read.view().nodes().stream(),
-                        node -> node.id().text(),
-                        node -> new NodePairReports(node.id(), activePairs(read.view(), node))));
+        support.respondToRead(exchange, read -> {
+            FabricView view = read.view();
+            Function<Node, NodePairReports> row = node -> new NodePairReports(node.id(), activePairs(view, node));
+            Stream<Node> nodes = view.nodes().stream();
+            return exchange.page(MAX_NODES, read, nodes, node -> node.id().text(), row);
+        });
     }
 
-    /**
-     * Returns the status reports for a node's tunnels to active members. An inactive node has none, regardless of
-     * earlier reports.
-     */
     private List<TunnelReport> activePairs(FabricView view, Node node) {
         return node.isActive()
                 ? context.presence().pairs(node.id()).stream()
-                        .filter(report -> activeNode(view, report.other()).isPresent())
+                        .filter(report ->
+                                view.node(report.other()).filter(Node::isActive).isPresent())
                         .toList()
                 : List.of();
-    }
-
-    private static Optional<Node> activeNode(FabricView view, NodeId id) {
-        return view.node(id).filter(Node::isActive);
     }
 
     private static PairInfo row(FabricView view, TunnelReport report) {
@@ -79,7 +49,7 @@ final class NodeConnectivityResource {
         return new PairInfo(
                 report.other(),
                 view.node(report.other()).orElseThrow().name(),
-                via == null ? DIRECT : RELAYED,
+                via == null ? "direct" : "relayed",
                 via == null ? null : view.node(via).map(Node::name).orElse(null),
                 report.handshakeSeconds());
     }

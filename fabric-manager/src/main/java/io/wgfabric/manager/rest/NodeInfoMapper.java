@@ -1,10 +1,14 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.core.presence.NodePresenceTracker.OFFLINE_AFTER;
+import static io.wgfabric.core.presence.NodePresenceTracker.SUSPECT_AFTER;
+
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.RemovedNode;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.presence.NodePresenceTracker;
+import io.wgfabric.core.presence.NodePresenceTracker.LastHeartbeat;
 import io.wgfabric.core.wire.NodeInfo;
 import io.wgfabric.core.wire.NodeInfo.NodeStatus;
 import java.time.Instant;
@@ -24,30 +28,21 @@ final class NodeInfoMapper {
         if (node.isDevice()) {
             return ofDevice(node, context, stale);
         }
-        Optional<NodePresenceTracker.LastHeartbeat> lastHeartbeat =
-                context.presence().last(node.id());
+        Optional<LastHeartbeat> last = context.presence().last(node.id());
         String drift = context.drift().describe(node.id());
         return NodeInfo.of(
                 node,
-                describeStatus(node, context, lastHeartbeat),
-                lastHeartbeat
-                        .map(last -> last.at().truncatedTo(ChronoUnit.MILLIS))
-                        .orElse(null),
-                lastHeartbeat
-                        .map(last -> NodeInfo.HeartbeatInfo.of(last.heartbeat(), drift, last.from()))
+                describeStatus(node, context, last),
+                last.map(beat -> beat.at().truncatedTo(ChronoUnit.MILLIS)).orElse(null),
+                last.map(beat -> NodeInfo.HeartbeatInfo.of(beat.heartbeat(), drift, beat.from()))
                         .orElse(null),
                 null,
                 stale);
     }
 
     static NodeInfo of(RemovedNode removed) {
-        return NodeInfo.of(
-                removed.node(),
-                new NodeStatus("removed", removed.removed(), removed.cause(), describeActor(removed.by())),
-                null,
-                null,
-                null,
-                null);
+        NodeStatus status = new NodeStatus("removed", removed.removed(), removed.cause(), describeActor(removed.by()));
+        return NodeInfo.of(removed.node(), status, null, null, null, null);
     }
 
     private static NodeInfo ofDevice(Node node, RestApiContext context, @Nullable Boolean stale) {
@@ -73,28 +68,17 @@ final class NodeInfoMapper {
                         /* receivedBytes= */ report.sentBytes(),
                         /* sentBytes= */ report.receivedBytes()))
                 .orElse(new NodeInfo.DeviceState(gateway, node.expires(), null, 0, 0));
-        return NodeInfo.of(
-                node,
-                node.isActive() ? status : describeStatus(node, context, Optional.empty()),
-                handshake,
-                null,
-                state,
-                stale);
+        NodeStatus effective = node.isActive() ? status : describeStatus(node, context, Optional.empty());
+        return NodeInfo.of(node, effective, handshake, null, state, stale);
     }
 
-    private static NodeStatus describeStatus(
-            Node node, RestApiContext context, Optional<NodePresenceTracker.LastHeartbeat> lastHeartbeat) {
+    private static NodeStatus describeStatus(Node node, RestApiContext context, Optional<LastHeartbeat> lastHeartbeat) {
         NodePresenceTracker presence = context.presence();
         String status = status(node, presence);
-        String by =
-                node.status().by() == null ? null : describeActor(node.status().by());
+        var recorded = node.status();
+        String by = recorded.by() == null ? null : describeActor(recorded.by());
         if (!node.isActive()) {
-            return new NodeStatus(
-                    status,
-                    node.status().since(),
-                    node.status().cause(),
-                    node.status().until(),
-                    by);
+            return new NodeStatus(status, recorded.since(), recorded.cause(), recorded.until(), by);
         }
         String receivedBy = lastHeartbeat
                 .map(last -> "manager " + (last.by() == null ? context.self().text() : last.by()))
@@ -102,33 +86,22 @@ final class NodeInfoMapper {
         Instant silentSince = presence.silentSince(node.id());
         return switch (presence.status(node.id())) {
             case ONLINE -> {
-                Instant since = lastHeartbeat
-                        .map(NodePresenceTracker.LastHeartbeat::since)
-                        .orElse(silentSince);
-                Optional<String> cloneWarning =
-                        context.observedEndpoints().cloneDetector().warningFor(node.id());
+                Instant since = lastHeartbeat.map(LastHeartbeat::since).orElse(silentSince);
+                Optional<String> cloneWarning = context.cloneDetector().warningFor(node.id());
                 if (cloneWarning.isPresent()) {
                     yield new NodeStatus(status, since, cloneWarning.get(), receivedBy);
                 }
-                yield since.isBefore(node.status().since())
-                        ? new NodeStatus(
-                                status, node.status().since(), node.status().cause(), by)
+                yield since.isBefore(recorded.since())
+                        ? new NodeStatus(status, recorded.since(), recorded.cause(), by)
                         : new NodeStatus(status, since, "sending heartbeats", receivedBy);
             }
             case SUSPECT ->
                 lastHeartbeat.isEmpty()
                         ? new NodeStatus(status, silentSince, "no heartbeat yet", null)
                         : new NodeStatus(
-                                status,
-                                silentSince.plus(NodePresenceTracker.SUSPECT_AFTER),
-                                silenceMessage(presence, node),
-                                receivedBy);
+                                status, silentSince.plus(SUSPECT_AFTER), silenceMessage(presence, node), receivedBy);
             case OFFLINE ->
-                new NodeStatus(
-                        status,
-                        silentSince.plus(NodePresenceTracker.OFFLINE_AFTER),
-                        silenceMessage(presence, node),
-                        receivedBy);
+                new NodeStatus(status, silentSince.plus(OFFLINE_AFTER), silenceMessage(presence, node), receivedBy);
         };
     }
 

@@ -1,5 +1,8 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
+
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
 import io.wgfabric.manager.rest.auth.AuthFilter;
@@ -10,18 +13,7 @@ import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.concurrent.CompletionStage;
 
 /** REST endpoint at which a node joins the cluster. */
-final class NodeJoinResource {
-    private final RestApiContext context;
-    private final RestEndpointHelper support;
-    private final AuthFilter auth;
-    private final ManagerMetrics metrics;
-
-    NodeJoinResource(RestApiContext context, RestEndpointHelper support, AuthFilter auth, ManagerMetrics metrics) {
-        this.context = context;
-        this.support = support;
-        this.auth = auth;
-        this.metrics = metrics;
-    }
+record NodeJoinResource(RestApiContext context, RestEndpointHelper support, AuthFilter auth, ManagerMetrics metrics) {
 
     void join(RestExchange exchange) {
         ApiCaller caller = exchange.caller();
@@ -36,31 +28,26 @@ final class NodeJoinResource {
             auth.rateLimitAnonymous(caller);
         }
         long startNanos = System.nanoTime();
-        exchange.header("Cache-Control", "no-store");
+        exchange.noStore();
         CompletionStage<JoinResponse> result = context.admission().join(request, caller.remoteAddress());
-        support.respondAsync(
-                exchange,
-                result.whenComplete((response, failure) -> {
-                    metrics.recordJoin(failure, System.nanoTime() - startNanos);
-                    if (failure == null) {
-                        exchange.request()
-                                .connection()
-                                .markAuthenticated(response.node().id().text());
-                    }
-                }),
-                200,
-                response -> response);
+        support.respondAsync(exchange, result.whenComplete((response, failure) -> {
+            metrics.recordJoin(failure, System.nanoTime() - startNanos);
+            if (failure == null) {
+                NodeId node = response.node().id();
+                exchange.request().connection().markAuthenticated(node.text());
+            }
+        }));
     }
 
     private static JoinRequest parseRequest(RestExchange exchange) {
-        JoinRequest request = RestEndpointHelper.parseBody(exchange, JoinRequest.class);
+        JoinRequest request = exchange.parseBody(JoinRequest.class);
         if (request.request() == null
                 || request.token() == null
                 || request.role() == null
                 || request.keys() == null
                 || request.endpoints() == null
                 || request.certificateRequest() == null) {
-            throw RestEndpointHelper.invalid(
+            throw invalid(
                     "join request must have the fields request, token, role, keys, endpoints and certificateRequest");
         }
         return request;

@@ -1,5 +1,9 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.rateLimited;
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.unavailable;
+
 import io.wgfabric.api.Command;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
@@ -59,7 +63,6 @@ final class NodeResource {
 
     private static final double UPDATES_PER_SECOND = 1 / 30.0;
 
-    /** States in which a join token can admit nodes, now or later. */
     private static final Set<Token.State> USABLE_TOKEN_STATES =
             EnumSet.of(Token.State.VALID, Token.State.NOT_YET_VALID);
 
@@ -75,30 +78,27 @@ final class NodeResource {
     }
 
     void list(RestExchange exchange) {
-        support.respondToRead(
-                exchange,
-                support.readLatest(),
-                read -> RestEndpointHelper.page(
-                        exchange,
-                        read,
-                        listEntries(read.view(), RestEndpointHelper.booleanParam(exchange, "all")),
-                        entry -> entry.id().text(),
-                        entry -> entry.row().get()));
+        support.respondToRead(exchange, read -> {
+            Stream<ListEntry> entries = listEntries(read.view(), exchange.booleanParam("all"));
+            return exchange.page(
+                    read,
+                    entries,
+                    entry -> entry.id().text(),
+                    entry -> entry.row().get());
+        });
     }
 
     /** One entry in the paginated list of nodes. Its row is built only if it is on the requested page. */
     private record ListEntry(NodeId id, Supplier<NodeInfo> row) {}
 
-    /** Returns the members, and optionally the removed nodes, ordered by ID. */
     private Stream<ListEntry> listEntries(FabricView view, boolean includeRemoved) {
         Stream<ListEntry> members = view.nodes().stream().map(node -> new ListEntry(node.id(), () -> row(node, null)));
-        return includeRemoved
-                ? Stream.concat(
-                                members,
-                                view.removedNodes().stream()
-                                        .map(removed -> new ListEntry(removed.id(), () -> NodeInfoMapper.of(removed))))
-                        .sorted(Comparator.comparing(ListEntry::id))
-                : members;
+        if (!includeRemoved) {
+            return members;
+        }
+        Stream<ListEntry> removed =
+                view.removedNodes().stream().map(node -> new ListEntry(node.id(), () -> NodeInfoMapper.of(node)));
+        return Stream.concat(members, removed).sorted(Comparator.comparing(ListEntry::id));
     }
 
     private NodeInfo row(Node node, @Nullable Boolean stale) {
@@ -111,47 +111,39 @@ final class NodeResource {
                 exchange,
                 support.readForCaller(exchange),
                 read -> findRemoved(read.view(), idOrName)
-                        .filter(removed -> RestEndpointHelper.booleanParam(exchange, "all"))
+                        .filter(removed -> exchange.booleanParam("all"))
                         .map(NodeInfoMapper::of)
                         .orElseGet(() -> row(find(read.view(), idOrName), read.staleFlag())));
     }
 
     void netmap(RestExchange exchange) {
-        RestEndpointHelper.markStale(exchange, support.isLeaderless());
+        exchange.markStale(support.isLeaderless());
         FabricView view = context.fabric().view();
         Optional<String> netmap = exchange.caller() instanceof ApiCaller.Member member
                 ? context.netmaps().signed(view, member.node().id())
                 : context.netmaps().signed(view);
-        String signed = netmap.orElseThrow(
-                () -> new ProblemDetailsException(503, ProblemType.UNAVAILABLE, "cluster is not initialized yet"));
-        RestEndpointHelper.sendBytes(exchange, "application/jose", signed.getBytes(StandardCharsets.US_ASCII));
+        String signed = netmap.orElseThrow(() -> unavailable("cluster is not initialized yet"));
+        exchange.sendBytes("application/jose", signed.getBytes(StandardCharsets.US_ASCII));
     }
 
     void heartbeat(RestExchange exchange) {
         Endpoint observedEndpoint = null;
         HeartbeatResponse.MonitoringAssignment duty = null;
-        boolean idleRequested = RestEndpointHelper.booleanParam(exchange, "rest");
+        boolean idleRequested = exchange.booleanParam("rest");
         boolean idleGranted = false;
         if (exchange.caller() instanceof ApiCaller.Member member) {
             NodeId node = member.node().id();
-            Heartbeat heartbeat = RestEndpointHelper.parseBody(exchange, Heartbeat.class);
+            Heartbeat heartbeat = exchange.parseBody(Heartbeat.class);
             duty = new FailoverPlanner(context.fabric().view(), context.presence())
                     .monitoringFor(member.node(), !support.isLeaderless());
             Heartbeat.ForwardingReport carrying = heartbeat.carrying();
             boolean reportTrusted = carrying == null
                     || (duty != null
                             && (member.node().isGateway() || carrying.devices().isEmpty()));
+            String source = member.actor().from();
             context.presence()
-                    .recordHeartbeat(
-                            node,
-                            member.actor().from(),
-                            reportTrusted ? heartbeat : heartbeat.withoutForwardingReport());
-            context.observedEndpoints()
-                    .cloneDetector()
-                    .onHeartbeat(
-                            node,
-                            exchange.header(Heartbeat.PROGRAM_HEADER),
-                            member.actor().from());
+                    .recordHeartbeat(node, source, reportTrusted ? heartbeat : heartbeat.withoutForwardingReport());
+            context.cloneDetector().onHeartbeat(node, exchange.header(Heartbeat.PROGRAM_HEADER), source);
             observedEndpoint = context.observedEndpoints().endpointOf(node).orElse(null);
             if (member.node().isActive()) {
                 context.checkDrift(node, heartbeat, true);
@@ -160,47 +152,38 @@ final class NodeResource {
             idleGranted =
                     broadcaster.onHeartbeat(node, idleRequested && !FailoverPlanner.mayNeedMonitoring(member.node()));
         }
-        RestEndpointHelper.sendJson(
-                exchange, 200, new HeartbeatResponse(observedEndpoint, duty, idleRequested ? idleGranted : null));
+        exchange.sendJson(200, new HeartbeatResponse(observedEndpoint, duty, idleRequested ? idleGranted : null));
     }
 
     void publishKey(RestExchange exchange) {
-        PublishKeyRequest body = RestEndpointHelper.parseBody(exchange, PublishKeyRequest.class);
+        PublishKeyRequest body = exchange.parseBody(PublishKeyRequest.class);
         update(exchange, node -> new InternalCommand.PublishKey(node, body.plane(), body.key()));
     }
 
     void presharedKeys(RestExchange exchange) {
-        PresharedKeyRequest body = RestEndpointHelper.parseBody(exchange, PresharedKeyRequest.class);
+        PresharedKeyRequest body = exchange.parseBody(PresharedKeyRequest.class);
         if (!(exchange.caller() instanceof ApiCaller.Member member)) {
             throw new IllegalStateException("only cluster members can request PSKs");
         }
-        exchange.header("Cache-Control", "no-store");
+        exchange.noStore();
         try {
-            RestEndpointHelper.sendJson(
-                    exchange, 200, context.preshared().issue(member.node().id(), body));
+            exchange.sendJson(200, context.preshared().issue(member.node().id(), body));
         } catch (CryptoException e) {
             throw secretsUnavailable();
         }
     }
 
     static ProblemDetailsException secretsUnavailable() {
-        return new ProblemDetailsException(
-                503,
-                ProblemType.UNAVAILABLE,
-                "this manager cannot decrypt the cluster secrets right now; try another manager");
+        return unavailable("this manager cannot decrypt the cluster secrets right now; try another manager");
     }
 
     void updateEndpoints(RestExchange exchange) {
-        UpdateEndpointsRequest body = RestEndpointHelper.parseBody(exchange, UpdateEndpointsRequest.class);
+        UpdateEndpointsRequest body = exchange.parseBody(UpdateEndpointsRequest.class);
         if (exchange.caller() instanceof ApiCaller.Member member) {
             // Two agents with the same identity would overwrite each other's updates every second, indefinitely.
-            context.observedEndpoints()
-                    .cloneDetector()
-                    .warningFor(member.node().id())
-                    .ifPresent(cloneWarning -> {
-                        throw new ProblemDetailsException(
-                                409, ProblemType.NODE_IN_TWO_PLACES, "this node " + cloneWarning);
-                    });
+            context.cloneDetector().warningFor(member.node().id()).ifPresent(warning -> {
+                throw new ProblemDetailsException(409, ProblemType.NODE_IN_TWO_PLACES, "this node " + warning);
+            });
         }
         update(
                 exchange,
@@ -213,15 +196,14 @@ final class NodeResource {
     }
 
     void quarantine(RestExchange exchange) {
-        QuarantineRequest body = RestEndpointHelper.parseBody(exchange, QuarantineRequest.class);
+        QuarantineRequest body = exchange.parseBody(QuarantineRequest.class);
         String reason = body.reason();
         if (reason == null || reason.isBlank()) {
-            throw RestEndpointHelper.invalid("field 'reason' is required to quarantine a node");
+            throw invalid("field 'reason' is required to quarantine a node");
         }
         Long seconds = body.seconds();
         if (seconds != null && (seconds < 1 || seconds > Limits.MAX_QUARANTINE_DURATION.toSeconds())) {
-            throw RestEndpointHelper.invalid(
-                    "field 'seconds' must be between 1 and " + Limits.MAX_QUARANTINE_DURATION.toSeconds());
+            throw invalid("field 'seconds' must be between 1 and " + Limits.MAX_QUARANTINE_DURATION.toSeconds());
         }
         Duration period = seconds == null ? null : Duration.ofSeconds(seconds);
         update(exchange, node -> new Command.QuarantineNode(node, reason, period));
@@ -236,22 +218,22 @@ final class NodeResource {
     }
 
     void rename(RestExchange exchange) {
-        RenameNodeRequest body = RestEndpointHelper.parseBody(exchange, RenameNodeRequest.class);
+        RenameNodeRequest body = exchange.parseBody(RenameNodeRequest.class);
         update(exchange, node -> new Command.RenameNode(node, body.name()));
     }
 
     void setTags(RestExchange exchange) {
-        SetTagsRequest body = RestEndpointHelper.parseBody(exchange, SetTagsRequest.class);
+        SetTagsRequest body = exchange.parseBody(SetTagsRequest.class);
         update(exchange, node -> new Command.TagNode(node, body.tags()));
     }
 
     void setHub(RestExchange exchange) {
-        SetHubRequest body = RestEndpointHelper.parseBody(exchange, SetHubRequest.class);
+        SetHubRequest body = exchange.parseBody(SetHubRequest.class);
         update(exchange, node -> new Command.SetHub(node, body.hub()));
     }
 
     void advertiseRoutes(RestExchange exchange) {
-        SetRoutesRequest body = RestEndpointHelper.parseBody(exchange, SetRoutesRequest.class);
+        SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
         update(
                 exchange,
                 node -> node.routing().offered().equals(body.networks()),
@@ -259,8 +241,8 @@ final class NodeResource {
     }
 
     void approveRoutes(RestExchange exchange) {
-        SetRoutesRequest body = RestEndpointHelper.parseBody(exchange, SetRoutesRequest.class);
-        boolean sameSite = RestEndpointHelper.booleanParam(exchange, "same-site");
+        SetRoutesRequest body = exchange.parseBody(SetRoutesRequest.class);
+        boolean sameSite = exchange.booleanParam("same-site");
         update(exchange, node -> new Command.ApproveRoutes(node, body.networks(), sameSite));
     }
 
@@ -268,16 +250,13 @@ final class NodeResource {
         update(exchange, Command.ReleaseNode::new);
     }
 
-    /**
-     * Removes a node and, unless {@code keep-token} is set, revokes its join token. Otherwise a lost or compromised
-     * node could simply rejoin.
-     */
+    /** Removes a node and, unless {@code keep-token} is set, revokes its join token so that it cannot simply rejoin. */
     void remove(RestExchange exchange) {
         ApiCaller caller = exchange.caller();
-        RequestId requestId = RestEndpointHelper.requestId(exchange);
+        RequestId requestId = exchange.requestId();
         String idOrName = exchange.pathParam("id");
         String reason = exchange.queryParam("reason");
-        boolean keepToken = RestEndpointHelper.booleanParam(exchange, "keep-token");
+        boolean keepToken = exchange.booleanParam("keep-token");
         support.respondNoContent(exchange, resolveId(idOrName).thenCompose(node -> {
             requireQuorumWithout(node);
             boolean isSelf = caller instanceof ApiCaller.Member member
@@ -293,7 +272,6 @@ final class NodeResource {
         }));
     }
 
-    /** Revokes a node's join token if it is still usable. */
     private CompletionStage<Void> revokeTokenOf(FabricView view, NodeId node, Actor actor) {
         Optional<TokenId> usableToken = view.node(node)
                 .map(Node::token)
@@ -301,14 +279,12 @@ final class NodeResource {
                 .filter(token -> USABLE_TOKEN_STATES.contains(
                         token.stateAt(context.fabric().time())))
                 .map(Token::id);
-        return usableToken.isEmpty()
-                ? CompletableFuture.completedFuture(null)
-                : context.fabric()
-                        .submit(
-                                actor,
-                                new RequestId("remove:" + node + ":" + usableToken.get()),
-                                new Command.RevokeToken(usableToken.get(), false))
-                        .thenAccept(Outcome::orThrow);
+        if (usableToken.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        RequestId requestId = new RequestId("remove:" + node + ":" + usableToken.get());
+        Command revoke = new Command.RevokeToken(usableToken.get(), false);
+        return context.fabric().submit(actor, requestId, revoke).thenAccept(Outcome::orThrow);
     }
 
     /**
@@ -338,57 +314,40 @@ final class NodeResource {
         }
     }
 
-    /**
-     * Enforces the rate limit on a node's updates to its own record. Each update is sent to all other nodes.
-     *
-     * @throws ProblemDetailsException if the node exceeds the limit
-     */
     private void rateLimitUpdate(Node node) {
         if (!updateLimiter.tryAcquire(node.id().text())) {
-            throw new ProblemDetailsException(
-                    429,
-                    ProblemType.RATE_LIMITED,
-                    "node " + node.name() + " is updated too often; retry later. If the node's disk was cloned, two"
-                            + " hosts share its identity and one of them must join as a new node");
+            throw rateLimited(
+                    "node " + node.name() + " is updated too often; retry later. If the node's disk was cloned,"
+                            + " two hosts share its identity and one of them must join as a new node");
         }
     }
 
-    /**
-     * Updates a node's self-reported data. No-op updates are skipped, because they would add an audit entry and be sent
-     * to all other nodes.
-     *
-     * @param isUnchanged tests whether the state already contains the update
-     */
+    /** Updates a node's self-reported data, unless it is unchanged: every update is audited and sent to all nodes. */
     private void update(RestExchange exchange, Predicate<Node> isUnchanged, Function<NodeId, Command> command) {
         String idOrName = exchange.pathParam("id");
-        Submission submission = new Submission(exchange.caller(), RestEndpointHelper.requestId(exchange), command);
+        Function<NodeId, CompletionStage<NodeId>> submit = submitter(exchange, command);
         respondWithNode(exchange, support.readLatest().thenCompose(read -> {
             Node current = find(read.view(), idOrName);
             if (!read.stale() && isUnchanged.test(current)) {
                 return CompletableFuture.completedFuture(current.id());
             }
             rateLimitUpdate(current);
-            return submit(submission, current.id());
+            return submit.apply(current.id());
         }));
     }
 
     private void update(RestExchange exchange, Function<NodeId, Command> command) {
-        Submission submission = new Submission(exchange.caller(), RestEndpointHelper.requestId(exchange), command);
-        respondWithNode(exchange, resolveId(exchange.pathParam("id")).thenCompose(node -> submit(submission, node)));
+        Function<NodeId, CompletionStage<NodeId>> submit = submitter(exchange, command);
+        respondWithNode(exchange, resolveId(exchange.pathParam("id")).thenCompose(submit));
     }
 
-    private record Submission(ApiCaller caller, RequestId requestId, Function<NodeId, Command> command) {}
-
-    private CompletionStage<NodeId> submit(Submission submission, NodeId node) {
-        return context.fabric()
-                .submit(
-                        submission.caller().actor(),
-                        submission.requestId(),
-                        submission.command().apply(node))
-                .thenApply(outcome -> {
-                    outcome.orThrow();
-                    return node;
-                });
+    private Function<NodeId, CompletionStage<NodeId>> submitter(
+            RestExchange exchange, Function<NodeId, Command> command) {
+        RequestId requestId = exchange.requestId();
+        return node -> context.fabric()
+                .submit(exchange.actor(), requestId, command.apply(node))
+                .thenApply(Outcome::orThrow)
+                .thenApply(accepted -> node);
     }
 
     private void respondWithNode(RestExchange exchange, CompletionStage<NodeId> changed) {

@@ -13,11 +13,7 @@ public final class ObservedPeerEndpoints {
     private final ClonedNodeDetector cloneDetector = new ClonedNodeDetector();
     private volatile Function<NodeId, Optional<Endpoint>> source = node -> Optional.empty();
 
-    /**
-     * Sets the function that looks up a node's observed WireGuard endpoint.
-     *
-     * @param lookup looks up a node's endpoint; called for every heartbeat and must not block
-     */
+    /** Sets the function that looks up a node's WireGuard endpoint. It runs for every heartbeat and must not block. */
     public void setSource(Function<NodeId, Optional<Endpoint>> lookup) {
         source = lookup;
     }

@@ -1,10 +1,13 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.validated;
+
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Command.CreateOperator;
 import io.wgfabric.api.Command.RevokeOperator;
 import io.wgfabric.api.FabricView;
+import io.wgfabric.api.Outcome;
 import io.wgfabric.api.RejectedException;
 import io.wgfabric.api.Rejection;
 import io.wgfabric.api.Rejection.Reason;
@@ -21,80 +24,44 @@ import io.wgfabric.core.wire.ApiRequests.IdentityProviderSettings;
 import io.wgfabric.core.wire.ApiResponses.IdentityProviderResponse;
 import io.wgfabric.core.wire.CreateOperatorResponse;
 import io.wgfabric.core.wire.OperatorInfo;
-import io.wgfabric.manager.rest.routing.ApiCaller;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for operator credentials and the identity provider settings. */
-final class OperatorResource {
-
-    private final RestApiContext context;
-    private final RestEndpointHelper support;
-
-    OperatorResource(RestApiContext context, RestEndpointHelper support) {
-        this.context = context;
-        this.support = support;
-    }
+record OperatorResource(RestApiContext context, RestEndpointHelper support) {
 
     void create(RestExchange exchange) {
-        Operator operator = parseOperator(RestEndpointHelper.parseBody(exchange, CreateOperatorRequest.class));
-        support.respondAsync(
-                exchange,
-                context.fabric()
-                        .submit(
-                                exchange.caller().actor(),
-                                RestEndpointHelper.requestId(exchange),
-                                new CreateOperator(operator)),
-                201,
-                outcome -> {
-                    outcome.orThrow();
-                    return createdResponse(operator, context.fabric().view(), context.keyring());
-                });
+        Operator operator = validated(exchange.parseBody(CreateOperatorRequest.class)::operator);
+        support.respondToCommand(exchange, new CreateOperator(operator), 201, view -> createdResponse(operator, view));
     }
 
     void list(RestExchange exchange) {
-        support.respondToRead(
-                exchange,
-                support.readLatest(),
-                read -> RestEndpointHelper.page(
-                        exchange,
-                        read,
-                        read.view().operators().stream(),
-                        operator -> operator.id().text(),
-                        OperatorInfo::of));
+        support.respondToRead(exchange, read -> {
+            Stream<Operator> operators = read.view().operators().stream();
+            return exchange.page(read, operators, operator -> operator.id().text(), OperatorInfo::of);
+        });
     }
 
     void revoke(RestExchange exchange) {
-        ApiCaller caller = exchange.caller();
-        RequestId requestId = RestEndpointHelper.requestId(exchange);
-        support.respondNoContent(
-                exchange,
-                resolveId(exchange.pathParam("operator"))
-                        .thenCompose(operator ->
-                                context.fabric().submit(caller.actor(), requestId, new RevokeOperator(operator)))
-                        .thenApply(outcome -> outcome.orThrow()));
+        RequestId requestId = exchange.requestId();
+        CompletionStage<Outcome> outcome = resolveId(exchange.pathParam("operator"))
+                .thenCompose(id -> context.fabric().submit(exchange.actor(), requestId, new RevokeOperator(id)));
+        support.respondNoContent(exchange, outcome.thenApply(Outcome::orThrow));
     }
 
     void showProvider(RestExchange exchange) {
         support.respondToRead(
                 exchange,
-                support.readLatest(),
                 read -> toResponse(read.view().cluster().map(Cluster::provider).orElse(null)));
     }
 
     void setProvider(RestExchange exchange) {
-        IdentityProvider provider;
-        try {
-            provider = RestEndpointHelper.parseBody(exchange, IdentityProviderSettings.class)
-                    .provider();
-        } catch (IllegalArgumentException e) {
-            throw RestEndpointHelper.invalid(String.valueOf(e.getMessage()));
-        }
-        submit(exchange, provider);
+        submit(exchange, validated(exchange.parseBody(IdentityProviderSettings.class)::provider));
     }
 
     void removeProvider(RestExchange exchange) {
@@ -102,25 +69,15 @@ final class OperatorResource {
     }
 
     private void submit(RestExchange exchange, @Nullable IdentityProvider provider) {
-        Command command = new Command.SetIdentityProvider(provider);
-        support.respondAsync(
-                exchange,
-                context.fabric().submit(exchange.caller().actor(), RestEndpointHelper.requestId(exchange), command),
-                200,
-                outcome -> {
-                    outcome.orThrow();
-                    return toResponse(provider);
-                });
+        support.respondToCommand(
+                exchange, new Command.SetIdentityProvider(provider), 200, view -> toResponse(provider));
     }
 
     private static IdentityProviderResponse toResponse(@Nullable IdentityProvider provider) {
         return new IdentityProviderResponse(provider == null ? null : IdentityProviderSettings.of(provider));
     }
 
-    /**
-     * Resolves an operator ID or name to an ID. An ID is returned unchecked, so that a retried command gets the
-     * original response.
-     */
+    /** Resolves an operator ID or name. An ID is not checked, so that a retried command gets the original response. */
     private CompletionStage<OperatorId> resolveId(String idOrName) {
         return OperatorId.isValid(idOrName)
                 ? CompletableFuture.completedFuture(new OperatorId(idOrName))
@@ -136,15 +93,8 @@ final class OperatorResource {
                         new Rejection(Reason.OPERATOR_UNKNOWN, "operator not found; see 'fabric operator list'")));
     }
 
-    private static Operator parseOperator(CreateOperatorRequest body) {
-        try {
-            return body.operator();
-        } catch (IllegalArgumentException e) {
-            throw RestEndpointHelper.invalid(String.valueOf(e.getMessage()));
-        }
-    }
-
-    private static CreateOperatorResponse createdResponse(Operator operator, FabricView view, ClusterKeyring keyring) {
+    private CreateOperatorResponse createdResponse(Operator operator, FabricView view) {
+        ClusterKeyring keyring = context.keyring();
         return new CreateOperatorResponse(
                 operator.id(),
                 operator.name(),

@@ -6,21 +6,14 @@ import io.micrometer.core.instrument.Timer;
 import io.wgfabric.core.log.LogMetricsListener;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 
 /** Records Prometheus metrics for Raft log latencies, which are dominated by disk I/O. */
 final class RaftLogMetrics implements LogMetricsListener {
-    /**
-     * The bucket boundaries of the latency histograms. A leader sends a heartbeat every 60 ms, so 100 ms is slow for
-     * one write.
-     */
-    private static final Duration[] BUCKETS = {
-        Duration.ofMillis(1),
-        Duration.ofMillis(5),
-        Duration.ofMillis(20),
-        Duration.ofMillis(100),
-        Duration.ofMillis(500),
-        Duration.ofSeconds(2)
-    };
+    /** The latency histogram buckets. A leader sends a heartbeat every 60 ms, so 100 ms is slow for one write. */
+    private static final Duration[] BUCKETS = LongStream.of(1, 5, 20, 100, 500, 2_000)
+            .mapToObj(Duration::ofMillis)
+            .toArray(Duration[]::new);
 
     private final Counter entries;
     private final Timer writes;

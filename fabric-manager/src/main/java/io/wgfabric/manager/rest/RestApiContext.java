@@ -19,12 +19,7 @@ import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.wire.Heartbeat;
 import java.time.InstantSource;
 
-/**
- * The manager services on which the REST API depends.
- *
- * @param self this manager's node ID
- * @param clock the cluster time
- */
+/** The manager services on which the REST API depends. The clock gives the time on which the managers agree. */
 public record RestApiContext(
         ReplicatedFabric fabric,
         ClusterKeyring keyring,
@@ -45,6 +40,10 @@ public record RestApiContext(
     /** Returns the advertised {@code HOST:PORT} of this manager's REST API. */
     String apiAddress() {
         return fabric.view().node(self).map(Node::services).orElseThrow().api();
+    }
+
+    ClonedNodeDetector cloneDetector() {
+        return observedEndpoints.cloneDetector();
     }
 
     /** Compares the netmap that a node reports with the one that this manager would send it. */

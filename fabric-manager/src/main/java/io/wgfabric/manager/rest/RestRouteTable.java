@@ -470,19 +470,16 @@ final class RestRouteTable {
         return table;
     }
 
-    /** Returns the comma-separated API addresses of all active managers; see {@link StatusResource#managerApis}. */
     String managerApis() {
         return status.managerApis();
     }
 
     private void serveMetrics(RestExchange exchange) {
-        RestEndpointHelper.sendBytes(
-                exchange,
-                "text/plain; version=0.0.4; charset=utf-8",
-                metrics.scrape().getBytes(StandardCharsets.UTF_8));
+        exchange.sendBytes(
+                "text/plain; version=0.0.4; charset=utf-8", metrics.scrape().getBytes(StandardCharsets.UTF_8));
     }
 
     private void serveOpenApi(RestExchange exchange) {
-        RestEndpointHelper.sendBytes(exchange, ApiRoute.JSON, openApiDocument);
+        exchange.sendBytes(ApiRoute.JSON, openApiDocument);
     }
 }

@@ -43,9 +43,8 @@ public final class RestService implements RequestHandler, AutoCloseable {
             (int) Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 2 / (32 << 10));
 
     /**
-     * The request paths that are exempt from the initial rate limit per IP address. Other clients at the same address
-     * therefore cannot block them. A failed health check restarts the manager, and a join is counted only after its
-     * token is checked.
+     * The paths that other clients at the same IP address must not be able to block by using up its rate limit. A
+     * failed health check restarts the manager, and a join is counted only after its token is checked.
      */
     private static final Set<String> RATE_LIMIT_EXEMPT_PATHS = Set.of("/healthz", "/readyz", "/v1/join");
 
@@ -130,11 +129,8 @@ public final class RestService implements RequestHandler, AutoCloseable {
                 .exceptionally(failure -> reject(request, failure))
                 .thenApply(response -> {
                     if (response.stream() == null) {
-                        metrics.recordRequest(
-                                request.method(),
-                                match.route().path(),
-                                response.status(),
-                                System.nanoTime() - startNanos);
+                        long nanos = System.nanoTime() - startNanos;
+                        metrics.recordRequest(request.method(), match.route().path(), response.status(), nanos);
                     }
                     return response;
                 });
@@ -180,16 +176,13 @@ public final class RestService implements RequestHandler, AutoCloseable {
         return reject(problem.withManagerNames(context.fabric().view()));
     }
 
-    /**
-     * Counts a rejected request and returns its error response. This includes requests that the HTTP server itself
-     * rejects.
-     */
+    /** Counts a request that this service or the HTTP server rejected, and returns its error response. */
     public RestResponse reject(ProblemDetails problem) {
         metrics.recordRejection(problem.slug());
         return problem.toResponse();
     }
 
-    /** Returns the ID of the member that this certificate chain authenticates, if any. */
+    /** Returns the ID of the node that a certificate chain authenticates, if any. */
     public Optional<String> memberId(X509Certificate[] chain) {
         return auth.memberId(chain);
     }
@@ -199,16 +192,10 @@ public final class RestService implements RequestHandler, AutoCloseable {
         metrics.recordDroppedConnection();
     }
 
-    /**
-     * Registers the gauge of unauthenticated connections.
-     *
-     * @param count supplies the server's current number
-     */
     public void registerUnauthenticatedGauge(IntSupplier count) {
         metrics.registerUnauthenticatedGauge(count);
     }
 
-    /** Closes all netmap update streams. */
     @Override
     public void close() {
         broadcaster.close();

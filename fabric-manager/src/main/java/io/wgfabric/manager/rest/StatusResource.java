@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.unavailable;
+
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Command;
@@ -22,13 +24,11 @@ import io.wgfabric.core.wire.ApiResponses.SealingKeyRotationResponse;
 import io.wgfabric.core.wire.ApiResponses.SetTimeResponse;
 import io.wgfabric.core.wire.BuildVersion;
 import io.wgfabric.core.wire.ClusterTimeInfo;
-import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.core.wire.StatusResponse;
 import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
 import io.wgfabric.core.wire.StatusResponse.ManagerRef;
 import io.wgfabric.core.wire.StatusResponse.RaftInfo;
 import io.wgfabric.manager.rest.routing.ApiCaller;
-import io.wgfabric.manager.rest.routing.ProblemDetailsException;
 import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.time.Duration;
@@ -50,10 +50,7 @@ final class StatusResource {
     private static final int DEFAULT_AUDIT_LIMIT = 100;
     private static final int MAX_AUDIT_LIMIT = 1_000;
 
-    /**
-     * The hash of the replicated state at one version. Computing it costs as much as a snapshot, so the latest one is
-     * cached.
-     */
+    /** The hash of the replicated state at one version, which costs as much to compute as a snapshot. */
     private record StateDigest(StateVersion version, String hex) {
         static StateDigest of(FabricView view) {
             return new StateDigest(view.stateVersion(), view.digest().hex());
@@ -71,7 +68,7 @@ final class StatusResource {
     }
 
     void status(RestExchange exchange) {
-        boolean exact = RestEndpointHelper.booleanParam(exchange, "exact")
+        boolean exact = exchange.booleanParam("exact")
                 && exchange.caller() instanceof ApiCaller.ApiUser user
                 && user.access() == Operator.AccessLevel.ADMIN;
         support.respondToRead(exchange, support.readForCaller(exchange), read -> toResponse(read, exact));
@@ -85,15 +82,12 @@ final class StatusResource {
         FabricView view = read.view();
         StateDigest digest = exact ? StateDigest.of(view) : digest(view);
         RaftMemberStatus log = logStatus();
-        Cluster cluster = view.cluster()
-                .orElseThrow(() ->
-                        new ProblemDetailsException(503, ProblemType.UNAVAILABLE, "cluster is not initialized yet"));
+        Cluster cluster = view.cluster().orElseThrow(() -> unavailable("cluster is not initialized yet"));
         return new StatusResponse(
                 cluster.id(),
                 view.node(context.self())
                         .map(StatusResource::ref)
-                        .orElseThrow(() -> new ProblemDetailsException(
-                                503, ProblemType.UNAVAILABLE, "this manager is no longer a member of the cluster")),
+                        .orElseThrow(() -> unavailable("this manager is no longer a member of the cluster")),
                 leader(view, log).map(StatusResource::ref).orElse(null),
                 cluster.level(),
                 cluster.epoch(),
@@ -109,7 +103,7 @@ final class StatusResource {
                         .map(node -> row(node, log))
                         .toList(),
                 log.voters().stream().map(id -> nodeId(id, log)).toList(),
-                countByStatus(view),
+                countByStatus(context, view),
                 view.tokens().size(),
                 cluster.pools(),
                 new RaftInfo(
@@ -135,15 +129,14 @@ final class StatusResource {
     }
 
     private ManagerInfo row(Node node, RaftMemberStatus log) {
+        ManagerEndpoints services = node.services();
         return new ManagerInfo(
                 node.id(),
                 node.name(),
                 role(node, log),
-                node.services() == null ? "" : node.services().api(),
+                services == null ? "" : services.api(),
                 NodeInfoMapper.status(node, context.presence()),
-                node.services() == null
-                        ? FeatureLevels.INITIAL
-                        : node.services().maxFeatureLevel());
+                services == null ? FeatureLevels.INITIAL : services.maxFeatureLevel());
     }
 
     private String role(Node node, RaftMemberStatus log) {
@@ -161,11 +154,6 @@ final class StatusResource {
         return member.equals(log.leader()) ? "leader" : "follower";
     }
 
-    private SortedMap<String, Integer> countByStatus(FabricView view) {
-        return countByStatus(context, view);
-    }
-
-    /** Returns the number of nodes in each status. */
     static SortedMap<String, Integer> countByStatus(RestApiContext context, FabricView view) {
         TreeMap<String, Integer> counts = new TreeMap<>(Map.of(
                 "online", 0, "suspect", 0, "offline", 0, NodeInfoMapper.PENDING, 0, NodeInfoMapper.QUARANTINED, 0));
@@ -179,10 +167,7 @@ final class StatusResource {
         return counts;
     }
 
-    /**
-     * Returns the most recently computed hash of the replicated state. For a large state it is computed in the
-     * background, because many callers may request the status.
-     */
+    /** Returns the latest known hash of the replicated state. A large state is hashed in the background. */
     private @Nullable StateDigest digest(FabricView view) {
         StateDigest cached = latestDigest;
         FabricView comparable = context.fabric().digestView().orElse(null);
@@ -199,11 +184,10 @@ final class StatusResource {
         return cached;
     }
 
-    /** Handles {@code POST /v1/sealing-key/rotate}: replaces the key that encrypts the cluster's secrets. */
     void rotateSealingKey(RestExchange exchange) {
         support.respondAsync(
                 exchange,
-                context.sealing().rotate(exchange.caller().actor(), RestEndpointHelper.requestId(exchange)),
+                context.sealing().rotate(exchange.actor(), exchange.requestId()),
                 200,
                 sealing -> new SealingKeyRotationResponse(
                         sealing.generation(), List.copyOf(sealing.wrapped().keySet())));
@@ -220,17 +204,14 @@ final class StatusResource {
 
     /** Handles {@code POST /v1/time}: resets the time in the replicated state to that of the managers' clocks. */
     void setTime(RestExchange exchange) {
-        RequestId request = RestEndpointHelper.requestId(exchange);
+        RequestId request = exchange.requestId();
         if (context.fabric().clock().clusterTime().isEmpty()) {
-            throw new ProblemDetailsException(
-                    503,
-                    ProblemType.UNAVAILABLE,
-                    "this manager has not yet received the current time"
-                            + " from a majority of the managers; retry shortly");
+            throw unavailable("this manager has not yet received the current time"
+                    + " from a majority of the managers; retry shortly");
         }
         support.respondAsync(
                 exchange,
-                context.fabric().submit(exchange.caller().actor(), request, new Command.SetTime()),
+                context.fabric().submit(exchange.actor(), request, new Command.SetTime()),
                 200,
                 outcome -> outcome.orThrow().events().stream()
                         .filter(Event.TimeSet.class::isInstance)
@@ -251,14 +232,13 @@ final class StatusResource {
     }
 
     void audit(RestExchange exchange) {
-        int limit = RestEndpointHelper.numberParam(exchange, "limit", DEFAULT_AUDIT_LIMIT, 1, MAX_AUDIT_LIMIT);
-        long after = RestEndpointHelper.numberParam(exchange, "after", -1L, 0, Long.MAX_VALUE);
-        boolean nodes = RestEndpointHelper.booleanParam(exchange, "nodes");
-        support.respondToRead(
-                exchange,
-                support.readLatest(),
-                read -> audit(
-                        read, nodes ? read.view().routineAudit() : read.view().audit(), after, limit));
+        int limit = exchange.numberParam("limit", DEFAULT_AUDIT_LIMIT, 1, MAX_AUDIT_LIMIT);
+        long after = exchange.numberParam("after", -1L, 0, Long.MAX_VALUE);
+        boolean nodes = exchange.booleanParam("nodes");
+        support.respondToRead(exchange, read -> {
+            FabricView view = read.view();
+            return audit(read, nodes ? view.routineAudit() : view.audit(), after, limit);
+        });
     }
 
     /**
@@ -282,13 +262,11 @@ final class StatusResource {
         return new AuditPage(items, next, first, previousHash, read.view().revision(), read.staleFlag());
     }
 
-    /** Handles the liveness check: the process is up and its replica has not halted. */
     void liveness(RestExchange exchange) {
         boolean ok = context.fabric().haltCause() == null && logStatus().role() != RaftMemberStatus.Role.HALTED;
         respondToProbe(exchange, ok, "replica has halted; see the manager's log for details");
     }
 
-    /** Handles the readiness check: the state is loaded and a leader is known. */
     void readiness(RestExchange exchange) {
         boolean ok = context.fabric().haltCause() == null
                 && logStatus().leader() != null
@@ -298,9 +276,9 @@ final class StatusResource {
 
     private static void respondToProbe(RestExchange exchange, boolean ok, String errorMessage) {
         if (!ok) {
-            throw new ProblemDetailsException(503, ProblemType.UNAVAILABLE, errorMessage);
+            throw unavailable(errorMessage);
         }
-        RestEndpointHelper.sendJson(exchange, 200, new HealthResponse("ok"));
+        exchange.sendJson(200, new HealthResponse("ok"));
     }
 
     private static ClusterTimeInfo time(FabricView view, ClusterClock clock) {
@@ -317,10 +295,7 @@ final class StatusResource {
         return duration.toMillis() / 1000.0;
     }
 
-    /**
-     * Returns how far the time recorded in the replicated state is ahead of the managers' clocks. Returns zero if it is
-     * not ahead or the cluster time is unknown.
-     */
+    /** Returns how far the time in the replicated state is ahead of the managers' clocks: zero if not, or unknown. */
     static Duration stateTimeSkew(FabricView view, @Nullable Instant clusterTime) {
         return clusterTime == null || !view.time().isAfter(clusterTime)
                 ? Duration.ZERO

@@ -5,7 +5,6 @@ import static io.wgfabric.manager.rest.routing.ApiRoute.GET;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
 import io.wgfabric.manager.rest.routing.ApiRoute;
-import io.wgfabric.manager.rest.routing.RestEndpointHelper;
 import io.wgfabric.manager.rest.routing.RestExchange;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,18 +12,13 @@ import java.io.UncheckedIOException;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 
-/**
- * Serves the web UI's static files from this JAR. Each file has its own route, so request data is never used as a file
- * name.
- */
+/** Serves the web UI's static files from this JAR. Each has its own route, so a request never names a file. */
 final class WebUiAssets {
     static final String PATH = "/ui/";
 
-    /**
-     * The Content-Security-Policy header of the web UI. It allows only the UI's own files and requests to this manager,
-     * and no inline scripts or styles.
-     */
+    /** Allows the web UI only its own files and requests to this manager, and no inline scripts or styles. */
     static final String CONTENT_SECURITY_POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
                     + " img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -68,11 +62,8 @@ final class WebUiAssets {
         String etag = "\"" + Bytes.sha256(content).hex() + "\"";
         String type = mediaType(name);
         String path = name.equals("index.html") ? PATH : PATH + name;
-        return ApiRoute.of(
-                        GET,
-                        path,
-                        EnumSet.of(AccessRequirement.ANYONE),
-                        exchange -> serve(exchange, type, etag, content))
+        Consumer<RestExchange> handler = exchange -> serve(exchange, type, etag, content);
+        return ApiRoute.of(GET, path, EnumSet.of(AccessRequirement.ANYONE), handler)
                 .withSummary("Returns a static file of the web UI.")
                 .produces(type.replaceFirst(";.*", ""));
     }
@@ -88,7 +79,7 @@ final class WebUiAssets {
         if (etag.equals(exchange.header("If-None-Match"))) {
             exchange.status(304);
         } else {
-            RestEndpointHelper.sendBytes(exchange, type, content);
+            exchange.sendBytes(type, content);
         }
     }
 

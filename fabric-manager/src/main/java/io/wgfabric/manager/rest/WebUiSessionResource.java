@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
+
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.api.common.OperatorId;
@@ -28,7 +30,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** REST endpoints for signing in to and out of the web UI, using a credential, a link or the identity provider. */
-final class WebUiSessionResource {
+record WebUiSessionResource(
+        RestApiContext context,
+        RestEndpointHelper support,
+        AuthFilter auth,
+        WebUiSessionStore sessions,
+        OidcAuthenticator oidc) {
     private static final String COOKIE_ATTRIBUTES = "; Path=/; Secure; HttpOnly; SameSite=Strict";
 
     /** Cookie that binds an identity provider sign-in to the browser that started it. */
@@ -36,13 +43,6 @@ final class WebUiSessionResource {
 
     private static final long ATTEMPT_SECONDS = 900;
 
-    private final RestApiContext context;
-    private final RestEndpointHelper support;
-    private final AuthFilter auth;
-    private final WebUiSessionStore sessions;
-    private final OidcAuthenticator oidc;
-
-    /** The owner of a session opened with an operator credential. */
     private record OperatorSessionOwner(Fabric fabric, OperatorId operator) implements WebUiSessionStore.SessionOwner {
         @Override
         public String id() {
@@ -58,21 +58,8 @@ final class WebUiSessionResource {
         }
     }
 
-    WebUiSessionResource(
-            RestApiContext context,
-            RestEndpointHelper support,
-            AuthFilter auth,
-            WebUiSessionStore sessions,
-            OidcAuthenticator oidc) {
-        this.context = context;
-        this.support = support;
-        this.auth = auth;
-        this.sessions = sessions;
-        this.oidc = oidc;
-    }
-
     void open(RestExchange exchange) {
-        RestEndpointHelper.sendJson(exchange, 201, startSession(exchange, credentialOwner(exchange)));
+        exchange.sendJson(201, startSession(exchange, credentialOwner(exchange)));
     }
 
     private SessionInfo startSession(RestExchange exchange, WebUiSessionStore.SessionOwner owner) {
@@ -81,14 +68,11 @@ final class WebUiSessionResource {
         }
         String secret = sessions.open(owner);
         exchange.header("Set-Cookie", WebUiSessionStore.COOKIE + "=" + secret + COOKIE_ATTRIBUTES)
-                .header("Cache-Control", "no-store");
+                .noStore();
         return session(user, secret);
     }
 
-    /**
-     * Returns the authenticated caller as the owner of a new web UI session. A credential is required; otherwise a
-     * session could renew itself forever.
-     */
+    /** Returns the caller as the owner of a new session. It needs a credential, or a session could renew itself. */
     private WebUiSessionStore.SessionOwner credentialOwner(RestExchange exchange) {
         if (exchange.header("Authorization") != null
                 && exchange.caller() instanceof ApiCaller.OperatorUser operatorUser) {
@@ -100,8 +84,7 @@ final class WebUiSessionResource {
     }
 
     void show(RestExchange exchange) {
-        RestEndpointHelper.sendJson(
-                exchange.header("Cache-Control", "no-store"), 200, Objects.requireNonNull(currentSession(exchange)));
+        exchange.noStore().sendJson(200, Objects.requireNonNull(currentSession(exchange)));
     }
 
     private @Nullable SessionInfo currentSession(RestExchange exchange) {
@@ -128,26 +111,20 @@ final class WebUiSessionResource {
                 .status(204);
     }
 
-    /**
-     * Responds with the sign-in methods that the web UI can offer. Open to anyone, so that loading the web UI adds no
-     * rejection to the audit log.
-     */
+    /** Responds with the available sign-in methods. Open to anyone, so that loading the UI is not audited. */
     void signInOptions(RestExchange exchange) {
-        exchange.header("Cache-Control", "no-store");
+        exchange.noStore();
         IdentityProviderInfo provider = oidc.provider().map(this::signInOptions).orElse(null);
         if (provider == null || !"browser".equals(exchange.queryParam("begin"))) {
-            RestEndpointHelper.sendJson(exchange, 200, new SignInOptions(currentSession(exchange), provider, null));
+            exchange.sendJson(200, new SignInOptions(currentSession(exchange), provider, null));
             return;
         }
         SignInAttempt attempt = attempt(exchange, WebUiSessionStore.newSecret());
-        exchange.header(
-                "Set-Cookie",
-                ATTEMPT_COOKIE + "=" + attempt.secret() + "; Max-Age=" + ATTEMPT_SECONDS + COOKIE_ATTRIBUTES);
-        support.respondAsync(
-                exchange,
-                CompletableFuture.supplyAsync(() -> oidc.authorizationUri(attempt), oidc.executor()),
-                200,
-                uri -> new SignInOptions(null, provider, uri.toString()));
+        String cookie = ATTEMPT_COOKIE + "=" + attempt.secret() + "; Max-Age=" + ATTEMPT_SECONDS + COOKIE_ATTRIBUTES;
+        exchange.header("Set-Cookie", cookie);
+        CompletableFuture<URI> url =
+                CompletableFuture.supplyAsync(() -> oidc.authorizationUri(attempt), oidc.executor());
+        support.respondAsync(exchange, url, 200, uri -> new SignInOptions(null, provider, uri.toString()));
     }
 
     private IdentityProviderInfo signInOptions(IdentityProvider provider) {
@@ -165,7 +142,7 @@ final class WebUiSessionResource {
         try {
             return new SignInAttempt(secret, new URI(CsrfGuard.origin(exchange) + WebUiAssets.PATH));
         } catch (URISyntaxException e) {
-            throw RestEndpointHelper.invalid("invalid Host header");
+            throw invalid("invalid Host header");
         }
     }
 
@@ -174,24 +151,21 @@ final class WebUiSessionResource {
                 + sessions.createLink(credentialOwner(exchange));
         Instant expires =
                 context.clock().instant().plus(WebUiSessionStore.LINK_LIFETIME).truncatedTo(ChronoUnit.SECONDS);
-        RestEndpointHelper.sendJson(exchange.header("Cache-Control", "no-store"), 201, new SignInLink(link, expires));
+        exchange.noStore().sendJson(201, new SignInLink(link, expires));
     }
 
     void redeem(RestExchange exchange) {
-        SignInRequest body = RestEndpointHelper.parseBody(exchange, SignInRequest.class);
+        SignInRequest body = exchange.parseBody(SignInRequest.class);
         CompletableFuture<SessionInfo> opened = CompletableFuture.supplyAsync(
                 () -> startSession(
                         exchange, body.state() == null ? redeemLink(body) : redeemAuthorizationCode(exchange, body)),
                 body.state() == null ? Runnable::run : oidc.executor());
-        support.respondAsync(
-                exchange,
-                opened.whenComplete((session, failure) -> {
-                    if (failure != null) {
-                        auth.recordRejection(exchange.caller(), "POST /v1/sign-in");
-                    }
-                }),
-                201,
-                session -> session);
+        CompletableFuture<SessionInfo> audited = opened.whenComplete((session, failure) -> {
+            if (failure != null) {
+                auth.recordRejection(exchange.caller(), "POST /v1/sign-in");
+            }
+        });
+        support.respondAsync(exchange, audited, 201, session -> session);
     }
 
     private WebUiSessionStore.SessionOwner redeemLink(SignInRequest body) {

@@ -22,12 +22,7 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
                 endpoints, new ManagerEndpoints(services.api(), services.replication(), services.level(), key));
     }
 
-    /**
-     * Returns the addresses of a restarting manager, waiting until its host name resolves. DNS servers may start later
-     * than this machine.
-     *
-     * @param progress receives progress messages while waiting
-     */
+    /** Returns a restarting manager's addresses once its host name resolves, because DNS may start later than it. */
     static AdvertisedAddresses awaitResolvable(ServerSettings settings, int level, Consumer<String> progress) {
         LogBackoff logBackoff = null;
         while (true) {
@@ -53,11 +48,6 @@ record AdvertisedAddresses(NodeEndpoints endpoints, ManagerEndpoints services) {
                         new NodeEndpoints(resolved, endpoints.mainPort(), endpoints.sparePort()), services);
     }
 
-    /**
-     * Resolves the advertised host in the settings.
-     *
-     * @throws IOException if the host cannot be resolved
-     */
     static AdvertisedAddresses of(ServerSettings settings, int level) throws IOException {
         return new AdvertisedAddresses(
                 new NodeEndpoints(

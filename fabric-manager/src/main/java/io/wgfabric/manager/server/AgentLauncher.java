@@ -9,25 +9,15 @@ import java.util.Optional;
 
 /** Starts the agent that connects a manager to the WireGuard mesh from inside the manager's process. */
 public interface AgentLauncher {
-    /**
-     * Checks that this process can create network interfaces, before any state is changed.
-     *
-     * @throws IOException if it cannot
-     */
+    /** Checks that this process can create network interfaces, before any state is changed. */
     void check(ServerSettings settings) throws IOException;
 
-    /**
-     * Starts an agent that brings up the manager's interfaces and reconciles them with the netmap until it is closed.
-     * The manager's API is already serving when this is called.
-     */
+    /** Starts an agent that keeps the manager's WireGuard interfaces configured. The API must already be serving. */
     RunningAgent start(IdentityStore node, ServerSettings settings) throws IOException;
 
     /** A handle to the agent that runs in the manager's process. */
     interface RunningAgent extends AutoCloseable {
-        /**
-         * Returns a node's endpoint as observed by the manager's WireGuard interface, or empty if there is no session.
-         * Does not block.
-         */
+        /** Returns the endpoint of a node's WireGuard session with this manager, if any. Does not block. */
         Optional<Endpoint> observedEndpoint(NodeId node);
 
         @Override

@@ -3,6 +3,7 @@ package io.wgfabric.manager.server;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
+import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
@@ -31,9 +32,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores a cluster from a backup after all managers are lost. It creates one new manager whose log starts from the
- * backup's state, in the next epoch and without the old managers. An instance always represents a verified backup.
- * Immutable.
+ * Restores a cluster from a verified backup after all managers are lost. It creates one new manager whose log starts
+ * from the backup's state, in the next epoch and without the old managers. Immutable.
  */
 public final class BackupRestorer {
     private final Backup.Header header;
@@ -48,11 +48,7 @@ public final class BackupRestorer {
         sealer = new SecretCipher(sealingKey);
     }
 
-    /**
-     * A summary of a backup's contents.
-     *
-     * @param managers the names of the managers in the backup, which the restore removes
-     */
+    /** A summary of a backup's contents, including the names of the managers that a restore removes. */
     public record BackupSummary(
             ClusterId cluster,
             long epoch,
@@ -65,9 +61,7 @@ public final class BackupRestorer {
     /**
      * Reads and fully verifies a backup without changing anything.
      *
-     * @param keyFile the sealing key file of any manager of the cluster, or null if none was specified
-     * @param passphrase the passphrase of the key file, if it is encrypted
-     * @throws IOException if a file cannot be read
+     * @param keyFile the sealing key file of any manager of the cluster
      * @throws io.wgfabric.core.backup.BackupException if the backup is unusable
      */
     public static BackupRestorer verify(Path file, @Nullable Path keyFile, PassphraseProvider passphrase)
@@ -115,11 +109,10 @@ public final class BackupRestorer {
     }
 
     /**
-     * Creates the new manager's data directory, ready for {@link ManagerServer#run}.
+     * Creates the new manager's data directory for {@link ManagerServer#run}. A failure leaves no files behind.
      *
      * @param user the user to record in the audit log
      * @return the first revision of the new epoch
-     * @throws IOException if the data directory or a port is unavailable, in which case no files are left behind
      */
     public Revision execute(
             Path dataDirectory, ServerSettings settings, String user, String reason, ServerEnvironment environment)
@@ -139,24 +132,14 @@ public final class BackupRestorer {
             AdvertisedAddresses advertised =
                     baseAddresses.withKey(keyFile.managerKey().publicKey());
             directory.saveEpoch(new EpochState(epoch, true, null));
+            NodeId self = manager.self();
             OfflineRaftLog.create(
-                    directory.raftDirectory(),
-                    header.cluster().text(),
-                    manager.self().text(),
-                    StateCodec.encode(state));
-            fabric = ReplicaLauncher.open(
-                    header.cluster(),
-                    epoch,
-                    manager.self(),
-                    settings,
-                    directory,
-                    manager.credentials(),
-                    false,
-                    new ManagerAddressBook(manager.self(), DataDirectory.ManagerAddresses.NONE),
-                    environment);
+                    directory.raftDirectory(), header.cluster().text(), self.text(), StateCodec.encode(state));
+            fabric = new ReplicaLauncher(header.cluster(), self, manager.credentials(), new ManagerAddressBook(self))
+                    .open(epoch, settings, directory, false, environment);
             Actor actor = Actor.system(user);
             BootstrapCommandSubmitter.submit(
-                    fabric, actor, "recover:" + epoch, new RecoverCluster(epoch, manager.self(), reason));
+                    fabric, actor, "recover:" + epoch, new RecoverCluster(epoch, self, reason));
             ManagerLauncher.joinInitial(manager, fabric, actor, directory, settings, advertised);
             Revision revision = fabric.view().revision();
             directory.saveSettings(settings);

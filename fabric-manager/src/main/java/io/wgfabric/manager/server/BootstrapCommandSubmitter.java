@@ -28,14 +28,12 @@ final class BootstrapCommandSubmitter {
                         .orThrow();
                 return;
             } catch (CompletionException e) {
-                boolean retry = e.getCause() instanceof ReplicatedLogException && System.nanoTime() < deadline;
-                if (!retry) {
-                    throw e.getCause() instanceof TimeoutException
-                            ? new ReplicatedLogException(
-                                    ReplicatedLogException.Outcome.UNKNOWN,
-                                    "timed out waiting for this manager to become the leader",
-                                    e)
-                            : e;
+                if (e.getCause() instanceof TimeoutException) {
+                    String message = "timed out waiting for this manager to become the leader";
+                    throw new ReplicatedLogException(ReplicatedLogException.Outcome.UNKNOWN, message, e);
+                }
+                if (!(e.getCause() instanceof ReplicatedLogException) || System.nanoTime() >= deadline) {
+                    throw e;
                 }
                 Sleeper.sleepMillis(20);
             }

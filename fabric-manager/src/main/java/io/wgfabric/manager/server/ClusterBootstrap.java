@@ -42,11 +42,6 @@ final class ClusterBootstrap {
         this.manager = manager;
     }
 
-    /**
-     * Generates a new cluster in memory.
-     *
-     * @throws io.wgfabric.api.RejectedException if the address pools are invalid
-     */
     static ClusterBootstrap prepare(List<Prefix> pools, ServerEnvironment environment) {
         InstantSource clock = environment.clock();
         SecureRandom random = new SecureRandom();
@@ -54,12 +49,8 @@ final class ClusterBootstrap {
         byte[] sealingKey = SecretCipher.generateKey();
         SecretCipher sealer = new SecretCipher(sealingKey);
         OperatorCredential admin = OperatorCredential.generate();
-        BootstrapCluster bootstrap = ClusterKeyring.bootstrap(
-                cluster,
-                pools,
-                sealer,
-                new Operator(admin.id(), "admin", Operator.AccessLevel.ADMIN, admin.hash()),
-                clock.instant());
+        Operator operator = new Operator(admin.id(), "admin", Operator.AccessLevel.ADMIN, admin.hash());
+        BootstrapCluster bootstrap = ClusterKeyring.bootstrap(cluster, pools, sealer, operator, clock.instant());
         try (ReplicatedFabric scratch = ReplicatedFabric.open(new InMemoryReplicatedLog(), clock)) {
             BootstrapCommandSubmitter.submit(scratch, ACTOR, "init:bootstrap", bootstrap);
             ClusterKeyring keyring = ClusterKeyring.open(scratch.view(), sealer, environment.certificateLifetime());
@@ -93,12 +84,9 @@ final class ClusterBootstrap {
             throws IOException {
         BootstrapCommandSubmitter.submit(fabric, ACTOR, "init:bootstrap", bootstrap);
         ManagerLauncher.joinInitial(manager, fabric, ACTOR, directory, settings, advertised);
-        if (advertised.services().maxFeatureLevel() > FeatureLevels.INITIAL) {
-            BootstrapCommandSubmitter.submit(
-                    fabric,
-                    ACTOR,
-                    "init:level",
-                    new RaiseLevel(advertised.services().maxFeatureLevel()));
+        int level = advertised.services().maxFeatureLevel();
+        if (level > FeatureLevels.INITIAL) {
+            BootstrapCommandSubmitter.submit(fabric, ACTOR, "init:level", new RaiseLevel(level));
         }
     }
 }

@@ -4,13 +4,12 @@ import io.wgfabric.manager.storage.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.time.Duration;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 
 /** Checks whether a server is reachable at an address. Each probe blocks for at most a few seconds. */
 public final class ConnectivityProbe {
-    private static final int TIMEOUT_MILLIS = (int) Duration.ofSeconds(2).toMillis();
+    private static final int TIMEOUT_MILLIS = 2_000;
 
     private ConnectivityProbe() {}
 
@@ -23,9 +22,6 @@ public final class ConnectivityProbe {
         }
     }
 
-    /**
-     * Returns whether the server at the address completes a TLS handshake with a certificate that the context trusts.
-     */
     static boolean isTrustedServer(HostPort target, SSLContext tls) {
         try (Socket plain = connect(target);
                 SSLSocket socket =

@@ -42,11 +42,7 @@ public final class InProcessAgentLauncher implements AgentLauncher {
         LeaveClient.tearDown(new NodeStore(node));
     }
 
-    /**
-     * Returns the netmap stored by the agent or by the manager's join, whichever is later.
-     *
-     * @throws io.wgfabric.core.crypto.CryptoException if verification fails
-     */
+    /** Verifies and returns the netmap stored by the agent or by the manager's join, whichever is later. */
     static Netmap loadNetmap(DataDirectory directory, InstantSource clock) throws IOException {
         IdentityStore node = directory.identityStore();
         SignedNetmap stored = new NodeStore(node)

@@ -19,17 +19,14 @@ import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
 
-/**
- * The sole manager of a newly bootstrapped or restored cluster. It holds the cluster's keys, so it needs no join token.
- */
+/** The sole manager of a new or restored cluster. It holds the cluster's keys, so it needs no join token. */
 record InitialManager(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair, X509Certificate certificate) {
 
     static InitialManager prepare(ClusterKeyring keyring, InstantSource clock) {
         NodeId self = NodeId.of(new SecureRandom().nextLong());
         KeyPair tlsKeyPair = KeyPairs.generateP256();
-        X509Certificate certificate = keyring.ca()
-                .issueNode(
-                        tlsKeyPair.getPublic(), new NodeIdentity(keyring.cluster(), Role.MGMT, self), clock.instant());
+        NodeIdentity identity = new NodeIdentity(keyring.cluster(), Role.MGMT, self);
+        X509Certificate certificate = keyring.ca().issueNode(tlsKeyPair.getPublic(), identity, clock.instant());
         return new InitialManager(keyring, self, tlsKeyPair, certificate);
     }
 
@@ -45,11 +42,8 @@ record InitialManager(ClusterKeyring keyring, NodeId self, KeyPair tlsKeyPair, X
             ServerSettings settings,
             AdvertisedAddresses advertised) {
         NodeName name = new NodeName(settings.name());
-        BootstrapCommandSubmitter.submit(
-                fabric,
-                actor,
-                "first-manager:" + self,
-                new JoinNode(null, self, Role.MGMT, name, keys, advertised.endpoints(), advertised.services()));
+        JoinNode join = new JoinNode(null, self, Role.MGMT, name, keys, advertised.endpoints(), advertised.services());
+        BootstrapCommandSubmitter.submit(fabric, actor, "first-manager:" + self, join);
         return Netmap.of(fabric.view()).orElseThrow();
     }
 

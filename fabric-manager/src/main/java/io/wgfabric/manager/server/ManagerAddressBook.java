@@ -26,11 +26,10 @@ final class ManagerAddressBook {
     private final Map<String, String> names = new ConcurrentHashMap<>();
     private volatile ManagerAddresses known;
 
-    /**
-     * Creates an address book.
-     *
-     * @param known the persisted or operator-supplied addresses
-     */
+    ManagerAddressBook(NodeId self) {
+        this(self, ManagerAddresses.NONE);
+    }
+
     ManagerAddressBook(NodeId self, ManagerAddresses known) {
         this.self = self;
         this.known = known;
@@ -43,7 +42,6 @@ final class ManagerAddressBook {
                 .forEach(member -> names.put(member.id().text(), member.name().text()));
     }
 
-    /** Updates the addresses from the replicated state. */
     synchronized void update(FabricView view, RaftMemberStatus log) {
         Collection<Node> managers = view.managers();
         if (managers.isEmpty()) {
@@ -55,12 +53,10 @@ final class ManagerAddressBook {
         known = allConnected ? fromState : fromState.merge(known);
     }
 
-    /** Returns the addresses to persist for the next restart. */
     ManagerAddresses knownAddresses() {
         return known;
     }
 
-    /** Returns the unresolved replication addresses of the other managers. */
     List<InetSocketAddress> replicationAddresses() {
         return known.replication().stream()
                 .map(address -> HostPort.parse(address, ServerSettings.DEFAULT_REPLICATION_PORT))

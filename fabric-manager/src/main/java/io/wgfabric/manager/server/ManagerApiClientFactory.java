@@ -31,37 +31,25 @@ import tools.jackson.core.JacksonException;
 public final class ManagerApiClientFactory {
     private static final Logger LOGGER = System.getLogger(ManagerApiClientFactory.class.getName());
 
-    /**
-     * An API client and its trust manager.
-     *
-     * @param trust decides which managers the client trusts
-     */
     public record ClientWithTrust(ControlClient client, ClusterTrustManager trust) {}
 
     private ManagerApiClientFactory() {}
 
     /**
      * Returns an API client that authenticates with an operator's credential file. If a manager proves that the file's
-     * CA has cross-signed a new CA, the file is updated, so a file that is used during a CA rotation remains valid
-     * afterwards.
+     * CA has cross-signed a new CA, the file is updated, so that it survives the CA rotation.
      */
     public static ControlClient forOperator(Path file) throws IOException {
         return forOperatorWithTrust(file).client();
     }
 
-    /** Returns an API client that authenticates with an operator's credential file, and its trust manager. */
     public static ClientWithTrust forOperatorWithTrust(Path file) throws IOException {
         OperatorFile operator = OperatorFile.read(file).refreshIfDue(file);
-        return forOperator(
-                operator,
-                List.of(),
-                managerTrust(trustBundleOf(operator), operator.cluster())
-                        .withNewCaListener(newCa -> saveCa(operator, newCa, file)));
+        ClusterTrustManager trust = managerTrust(trustBundleOf(operator), operator.cluster());
+        return forOperator(operator, List.of(), trust.withNewCaListener(newCa -> saveCa(operator, newCa, file)));
     }
 
-    /**
-     * Saves the current manager addresses in an operator's credential file. The original managers may all be replaced.
-     */
+    /** Saves the current manager addresses in an operator's credential file, as the original ones may disappear. */
     public static void updateManagerAddresses(Path file, List<String> managers) {
         try {
             OperatorFile operator = OperatorFile.read(file);
@@ -78,28 +66,19 @@ public final class ManagerApiClientFactory {
         return () -> trustBundle;
     }
 
-    /**
-     * Saves a new CA certificate in an operator's credential file. A write failure is logged and does not fail the
-     * command.
-     */
     private static void saveCa(OperatorFile operator, X509Certificate newCa, Path file) {
         try {
             operator.withCa(Certificates.encode(newCa)).write(file);
         } catch (IOException e) {
-            LOGGER.log(
-                    Level.WARNING,
-                    "The cluster has a new CA, but {0} cannot be updated; obtain"
-                            + " a new operator file before the old CA is retired ({1})",
-                    file,
-                    e.getMessage());
+            String message = "The cluster has a new CA, but {0} cannot be updated; obtain"
+                    + " a new operator file before the old CA is retired ({1})";
+            LOGGER.log(Level.WARNING, message, file, e.getMessage());
         }
     }
 
     /**
-     * Returns a client that uses the credential in a manager's data directory. That is the operator file if the cluster
-     * was bootstrapped there, and otherwise the manager's own certificate.
-     *
-     * @throws IOException if the directory has no readable credential
+     * Returns an API client that uses the credential in a manager's data directory. That is the operator file if the
+     * cluster was bootstrapped there, and otherwise the manager's own certificate.
      */
     public static ControlClient forDataDirectory(Path dataDirectory) throws IOException {
         ControlClient client = forDataDirectoryWithTrust(dataDirectory).client();
@@ -123,11 +102,11 @@ public final class ManagerApiClientFactory {
         /** Returns a client for one command, reconnecting if the credential or the manager addresses have changed. */
         public synchronized ControlClient client() throws IOException {
             Path file = DataDirectory.operatorFile(dataDirectory);
-            List<Object> currentKey = List.of(
-                    DataDirectory.apiAddresses(dataDirectory),
-                    Files.exists(file)
-                            ? OperatorFile.read(file)
-                            : identityStore(dataDirectory).certificate());
+            List<String> addresses = DataDirectory.apiAddresses(dataDirectory);
+            Object credential = Files.exists(file)
+                    ? OperatorFile.read(file)
+                    : identityStore(dataDirectory).certificate();
+            List<Object> currentKey = List.of(addresses, credential);
             if (client == null || !currentKey.equals(cacheKey)) {
                 client = forDataDirectoryWithTrust(dataDirectory).client();
                 // Prefer the local address, because connections to it survive a change of the host's address.
@@ -141,9 +120,9 @@ public final class ManagerApiClientFactory {
         }
     }
 
-    /** Returns a client that uses the credential in a manager's data directory, together with its trust manager. */
     public static ClientWithTrust forDataDirectoryWithTrust(Path dataDirectory) throws IOException {
         Path file = DataDirectory.operatorFile(dataDirectory);
+        String denied = "cannot read " + dataDirectory + ": permission denied; run as its owner or use --context";
         try {
             List<String> managers = DataDirectory.apiAddresses(dataDirectory);
             IdentityStore node = identityStore(dataDirectory);
@@ -160,18 +139,16 @@ public final class ManagerApiClientFactory {
                         new ControlClient(ManagerCredentials.of(node).sslContext(trust), managers, null), trust);
             }
         } catch (AccessDeniedException e) {
-            throw new IOException(
-                    "cannot read " + dataDirectory + ": permission denied; run as its owner or use --context", e);
+            throw new IOException(denied, e);
         } catch (JacksonException e) {
             throw new IOException(
                     "data directory " + dataDirectory + " is corrupt; restore it from a backup or use --context", e);
         }
-        boolean readable = !Files.exists(dataDirectory) || Files.isExecutable(dataDirectory);
-        throw new IOException(
-                readable
-                        ? "no credential found in " + dataDirectory
-                                + "; specify an operator file with --context or FABRIC_CONTEXT"
-                        : "cannot read " + dataDirectory + ": permission denied; run as its owner or use --context");
+        if (Files.exists(dataDirectory) && !Files.isExecutable(dataDirectory)) {
+            throw new IOException(denied);
+        }
+        throw new IOException("no credential found in " + dataDirectory
+                + "; specify an operator file with --context or FABRIC_CONTEXT");
     }
 
     private static ClientWithTrust forOperator(

@@ -4,6 +4,7 @@ import io.wgfabric.agent.system.LogBackoff;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.StateVersion;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
@@ -33,16 +34,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs a manager's periodic background tasks from start until close. */
 final class ManagerBackgroundTasks implements AutoCloseable {
-    /**
-     * The interval at which the control loop runs while the cluster is idle. Each run ticks the leader controller and
-     * reports heartbeats to the other managers. Otherwise {@link LeaderController#TICK_INTERVAL} applies.
-     */
+    /** How often an idle manager runs its leader duties and shares node heartbeats with the other managers. */
     private static final Duration IDLE_TICK_INTERVAL = Duration.ofSeconds(1);
 
-    /**
-     * How long the control loop runs at its fast rate after a state change. The change may need follow-up, such as
-     * promoting a manager.
-     */
+    /** How long the control loop runs at its fast rate after a state change, which may need follow-up work. */
     private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(5);
 
     private static final Duration FLUSH_INTERVAL = Duration.ofSeconds(10);
@@ -68,25 +63,21 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     private final SealingKeyUpdater sealingKeyUpdater;
     private final ManagerCertificateRenewer certificateRenewer;
     private final DataDirectory directory;
-    private final ManagerRemovalDetector.DetectorFactory detectorFactory;
+    private final ManagerCredentials credentials;
     private final Runnable onRemoval;
     private final Runnable onHalt;
     private final ScheduledExecutorService executor;
     private final Semaphore changes = new Semaphore(0);
     private DataDirectory.ManagerAddresses savedAddresses;
 
-    /** This manager's current addresses. The next field holds those last submitted to the cluster. */
+    /** This manager's current addresses, which may differ from those last submitted to the cluster. */
     private volatile AdvertisedAddresses advertised;
 
     private volatile @Nullable AdvertisedAddresses published;
 
-    /** The last persisted trust bundle. Accessed only by {@link #saveActiveCa}. */
     private @Nullable TrustBundle savedTrustBundle;
 
-    /**
-     * Whether this manager is stopping. This field and the following ones are accessed only by
-     * {@link #checkMembership}.
-     */
+    // The remaining fields are accessed only by checkMembership.
     private boolean stopping;
 
     private @Nullable Long removedAtNanos;
@@ -95,10 +86,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     private @Nullable ManagerRemovalDetector removalDetector;
 
     /**
-     * Creates the tasks without starting them.
-     *
-     * @param onRemoval called when this manager has been removed and is no longer a voter
-     * @param onHalt called when this manager's replica has halted
+     * Creates a manager's background tasks. The callbacks run if it is removed from the cluster or its replica halts.
      */
     ManagerBackgroundTasks(
             RestApiContext context,
@@ -106,9 +94,8 @@ final class ManagerBackgroundTasks implements AutoCloseable {
             AdvertisedAddresses advertised,
             ManagerAddressBook addressBook,
             SealingKeyUpdater sealingKeyUpdater,
-            ManagerCertificateRenewer certificateRenewer,
             DataDirectory directory,
-            ManagerRemovalDetector.DetectorFactory detectorFactory,
+            ManagerCredentials credentials,
             Runnable onRemoval,
             Runnable onHalt)
             throws IOException {
@@ -117,9 +104,10 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         this.advertised = advertised;
         this.addressBook = addressBook;
         this.sealingKeyUpdater = sealingKeyUpdater;
-        this.certificateRenewer = certificateRenewer;
+        certificateRenewer = new ManagerCertificateRenewer(
+                directory.identityStore(), credentials, context.fabric().clock());
         this.directory = directory;
-        this.detectorFactory = detectorFactory;
+        this.credentials = credentials;
         this.onRemoval = onRemoval;
         this.onHalt = onHalt;
         savedAddresses = directory.managers();
@@ -168,9 +156,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         }
     }
 
-    /**
-     * Ticks the leader controller and forwards heartbeats, frequently while work may be pending and slowly when idle.
-     */
+    /** Runs the Raft leader's duties and shares node heartbeats: often while work may be pending, otherwise slowly. */
     private void runControlLoop() {
         ReplicatedFabric fabric = context.fabric();
         LeaderController controller = new LeaderController(fabric, fabric.log(), context.presence(), fabric::time);
@@ -197,18 +183,11 @@ final class ManagerBackgroundTasks implements AutoCloseable {
     /** Records a heartbeat for a manager that runs no agent. It has no tunnels, so it always reports as converged. */
     private void recordOwnHeartbeat() {
         StateVersion latest = context.fabric().view().stateVersion();
-        context.presence()
-                .recordHeartbeat(
-                        context.self(),
-                        new Heartbeat(
-                                latest.epoch(),
-                                latest.revision(),
-                                latest.revision(),
-                                BuildVersion.text(),
-                                Heartbeat.NO_TUNNEL,
-                                0,
-                                null,
-                                certificateRenewer.caGeneration()));
+        Revision revision = latest.revision();
+        int ca = certificateRenewer.caGeneration();
+        Heartbeat heartbeat = new Heartbeat(
+                latest.epoch(), revision, revision, BuildVersion.text(), Heartbeat.NO_TUNNEL, 0, null, ca);
+        context.presence().recordHeartbeat(context.self(), heartbeat);
     }
 
     /** Checks that each online node has the expected netmap, using the heartbeats shared between managers. */
@@ -247,10 +226,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         }
     }
 
-    /**
-     * Stops this manager if it was removed or demoted without learning of it from the Raft log. It cannot learn of that
-     * from the log, because the other managers no longer replicate to it.
-     */
+    /** Stops this manager if the others report its removal, which it misses once they stop replicating to it. */
     private void stopIfRemovalMissed() {
         long now = System.nanoTime();
         RaftMemberStatus log = context.fabric().log().status();
@@ -274,7 +250,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         ManagerRemovalDetector detector = removalDetector;
         if (detector == null) {
             try {
-                detector = detectorFactory.create();
+                detector = ManagerRemovalDetector.of(directory, credentials, context.fabric());
             } catch (IOException e) {
                 LOGGER.log(Level.WARNING, e.getMessage());
                 return;
@@ -290,10 +266,7 @@ final class ManagerBackgroundTasks implements AutoCloseable {
         }
     }
 
-    /**
-     * Stops this removed manager once it is no longer a voter. Until then the others may need its vote, even to commit
-     * its demotion.
-     */
+    /** Stops this removed manager once it is no longer a Raft voter. Until then the others may need its vote. */
     private void stopOnceDemoted() {
         long now = System.nanoTime();
         Long since = removedAtNanos;
@@ -358,16 +331,14 @@ final class ManagerBackgroundTasks implements AutoCloseable {
             return;
         }
         published = current;
-        context.fabric()
-                .submit(
-                        new Actor(Actor.Kind.MANAGER, context.self().text(), ""),
-                        new RequestId("reach:" + UUID.randomUUID()),
-                        new UpdateNode(context.self(), current.endpoints(), current.services()))
-                .whenComplete((outcome, failure) -> {
-                    if (failure != null) {
-                        published = null;
-                    }
-                });
+        Actor actor = new Actor(Actor.Kind.MANAGER, context.self().text(), "");
+        RequestId requestId = new RequestId("reach:" + UUID.randomUUID());
+        UpdateNode update = new UpdateNode(context.self(), current.endpoints(), current.services());
+        context.fabric().submit(actor, requestId, update).whenComplete((outcome, failure) -> {
+            if (failure != null) {
+                published = null;
+            }
+        });
     }
 
     @Override

@@ -14,6 +14,7 @@ import java.io.UncheckedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
@@ -57,11 +58,7 @@ final class ManagerCertificateRenewer {
         return credentials.trustBundle().generationOf(credentials.certificate());
     }
 
-    /**
-     * Persists the trusted CAs, and renews the certificate if needed and this manager is an active member.
-     *
-     * @throws UncheckedIOException if a write fails, in which case the old certificate stays in use
-     */
+    /** Persists the trusted CAs, and renews this manager's certificate if needed. A failed write keeps the old one. */
     void renewIfNeeded(FabricView view, ClusterKeyring keyring) {
         try {
             credentials.updateTrustBundle(view);
@@ -82,10 +79,8 @@ final class ManagerCertificateRenewer {
             }
             store.saveCertificate(Certificates.encode(renewed));
             credentials.setCertificate(renewed);
-            LOGGER.log(
-                    Level.INFO,
-                    "Renewed the manager certificate; valid until {0}",
-                    renewed.getNotAfter().toInstant());
+            Instant expires = renewed.getNotAfter().toInstant();
+            LOGGER.log(Level.INFO, "Renewed the manager certificate; valid until {0}", expires);
         } catch (IOException e) {
             throw new UncheckedIOException(e.getMessage(), e);
         }

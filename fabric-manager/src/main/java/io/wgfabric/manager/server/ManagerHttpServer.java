@@ -8,11 +8,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /** The HTTP server that exposes a manager's API: either the standalone server or an embedding application's. */
 public interface ManagerHttpServer {
-    /**
-     * Checks that the server can start, before any state is changed.
-     *
-     * @throws IOException if it cannot start
-     */
+    /** Checks that the HTTP server can start, before any state is changed. */
     void check(ServerSettings settings) throws IOException;
 
     /** Serves the API over TLS 1.3, with optional client certificates, until the returned handle is closed. */

@@ -14,6 +14,7 @@ import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.crypto.CryptoException;
+import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.SignedNetmap;
@@ -59,18 +60,9 @@ final class ManagerLauncher {
             directory.saveEpoch(new DataDirectory.EpochState(1, true, null));
             AdvertisedAddresses advertised =
                     baseAddresses.withKey(keyFile.managerKey().publicKey());
-            ManagerAddressBook addressBook =
-                    new ManagerAddressBook(bootstrap.self(), DataDirectory.ManagerAddresses.NONE);
-            fabric = ReplicaLauncher.open(
-                    bootstrap.cluster(),
-                    directory.epoch().number(),
-                    bootstrap.self(),
-                    settings,
-                    directory,
-                    credentials,
-                    true,
-                    addressBook,
-                    environment);
+            ManagerAddressBook addressBook = new ManagerAddressBook(bootstrap.self());
+            fabric = new ReplicaLauncher(bootstrap.cluster(), bootstrap.self(), credentials, addressBook)
+                    .open(directory.epoch().number(), settings, directory, true, environment);
             bootstrap.commit(fabric, directory, settings, advertised);
             directory.saveOperator(bootstrap.operatorFile(advertised.services().api()));
             directory.saveSettings(settings);
@@ -105,11 +97,9 @@ final class ManagerLauncher {
                     JoinClient.join(node, joinOptions(settings, token, managers, advertised), environment.progress());
             Bytes sealingKey = response.sealingKey();
             if (sealingKey == null) {
-                throw new ControlException(
-                        403,
-                        "untrusted",
-                        "the join response contains no sealing key, which a"
-                                + " manager needs to decrypt the cluster secrets");
+                String message = "the join response contains no sealing key, which a"
+                        + " manager needs to decrypt the cluster secrets";
+                throw new ControlException(403, "untrusted", message);
             }
             keyFile.replace(sealingKey.toArray());
             Netmap netmap = InProcessAgentLauncher.loadNetmap(directory, environment.clock());
@@ -120,10 +110,8 @@ final class ManagerLauncher {
             directory.saveSettings(settings);
         } catch (ControlException e) {
             // Without a response, the cluster may have admitted this node, so keep the directory for a retry.
-            cleanUp(
-                    directory,
-                    null,
-                    e.hadNoEffect() && !directory.identityStore().hasJoined());
+            boolean discard = e.hadNoEffect() && !directory.identityStore().hasJoined();
+            cleanUp(directory, null, discard);
             throw e;
         } catch (IOException | RuntimeException e) {
             // Once the cluster has admitted this node, the directory holds the only copy of its identity and keys.
@@ -199,18 +187,12 @@ final class ManagerLauncher {
             cleanUp(directory, null, false);
             throw e;
         }
-        return resume(
-                directory,
-                settings,
-                baseAddresses.withKey(keyFile.managerKey().publicKey()),
-                environment,
-                keyFile,
-                false);
+        AdvertisedAddresses advertised =
+                baseAddresses.withKey(keyFile.managerKey().publicKey());
+        return resume(directory, settings, advertised, environment, keyFile, false);
     }
 
-    /**
-     * Fails if another manager is running with this identity. Each copy would acknowledge entries that the other lacks.
-     */
+    /** Fails if a copy of this manager is running, because each would acknowledge Raft entries that the other lacks. */
     private static void requireNoClone(DataDirectory directory, ServerSettings stored, ServerEnvironment environment)
             throws IOException {
         IdentityStore.Identity identity = directory.identityStore().identity();
@@ -223,7 +205,7 @@ final class ManagerLauncher {
                 environment.clock());
         if (ConnectivityProbe.isTrustedServer(api, credentials.sslContext(selfTrust))) {
             throw new IOException("this manager is already running at " + api + ": " + directory.root()
-                    + " is a copy of its data directory and must not be used; join with a new --data and a new token");
+                    + " is a copy of its data directory and must not be used; join with a new directory and token");
         }
     }
 
@@ -252,28 +234,15 @@ final class ManagerLauncher {
             requireIntact(directory, epoch);
             ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
             ManagerAddressBook addressBook = loadAddressBook(directory, identity.node(), environment.clock());
-            fabric = ReplicaLauncher.open(
-                    identity.cluster(),
-                    epoch.number(),
-                    identity.node(),
-                    settings,
-                    directory,
-                    credentials,
-                    false,
-                    addressBook,
-                    environment);
+            fabric = new ReplicaLauncher(identity.cluster(), identity.node(), credentials, addressBook)
+                    .open(epoch.number(), settings, directory, false, environment);
             if (!epoch.begun()) {
                 directory.saveEpoch(epoch.withLog());
             }
             Runnable renewal = renewalTask(directory, credentials, fabric, keyFile, environment);
             renewal.run();
-            ReplicaCatchUpWaiter.await(
-                    fabric,
-                    identity.node(),
-                    addressBook,
-                    ManagerRemovalDetector.of(directory, credentials, fabric),
-                    renewal,
-                    environment.progress());
+            ManagerRemovalDetector detector = ManagerRemovalDetector.of(directory, credentials, fabric);
+            ReplicaCatchUpWaiter.await(fabric, identity.node(), addressBook, detector, renewal, environment.progress());
             ManagerServer server = ManagerServer.serve(
                     directory, settings, advertised, addressBook, fabric, environment, keyFile, credentials);
             if (awaitVoter) {
@@ -291,7 +260,6 @@ final class ManagerLauncher {
         }
     }
 
-    /** Returns the other managers' addresses, with their names taken from the stored netmap. */
     private static ManagerAddressBook loadAddressBook(DataDirectory directory, NodeId self, InstantSource clock)
             throws IOException {
         ManagerAddressBook addressBook = new ManagerAddressBook(self, directory.managers());
@@ -319,10 +287,7 @@ final class ManagerLauncher {
         }
     }
 
-    /**
-     * Returns a task that renews this manager's certificate from its local copy of the cluster state. The other
-     * managers reject an expired certificate.
-     */
+    /** Returns a task that renews this manager's certificate locally, because the others reject an expired one. */
     private static Runnable renewalTask(
             DataDirectory directory,
             ManagerCredentials credentials,
@@ -341,24 +306,16 @@ final class ManagerLauncher {
                 return;
             }
             try {
-                renewer.renewIfNeeded(
-                        view,
-                        ClusterKeyring.open(
-                                view, sealingKeyUpdater.sealerFor(view), environment.certificateLifetime()));
+                SecretCipher cipher = sealingKeyUpdater.sealerFor(view);
+                renewer.renewIfNeeded(view, ClusterKeyring.open(view, cipher, environment.certificateLifetime()));
             } catch (CryptoException e) {
-                LOGGER.log(
-                        warned.getAndSet(true) ? Level.DEBUG : Level.WARNING,
-                        "Cannot check the manager certificate for renewal yet: {0}",
-                        e.getMessage());
+                Level level = warned.getAndSet(true) ? Level.DEBUG : Level.WARNING;
+                LOGGER.log(level, "Cannot check the manager certificate for renewal yet: {0}", e.getMessage());
             }
         };
     }
 
-    /**
-     * Closes the replica and releases the data directory.
-     *
-     * @param discard whether to also delete the directory
-     */
+    /** Closes the replica and releases the data directory, deleting it if {@code discard} is set. */
     static void cleanUp(DataDirectory directory, @Nullable ReplicatedFabric fabric, boolean discard)
             throws IOException {
         // Clear the interrupt that aborted startup, so that it does not also abort the wait for the log's threads.

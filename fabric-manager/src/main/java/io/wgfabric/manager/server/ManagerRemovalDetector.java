@@ -26,10 +26,6 @@ import org.jspecify.annotations.Nullable;
  * Non-blocking and not thread-safe.
  */
 final class ManagerRemovalDetector {
-    /** Creates a detector from the manager's current state. */
-    interface DetectorFactory {
-        ManagerRemovalDetector create() throws IOException;
-    }
 
     private static final Logger LOGGER = System.getLogger(ManagerRemovalDetector.class.getName());
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(3);
@@ -39,13 +35,6 @@ final class ManagerRemovalDetector {
     private long lastPollNanos = System.nanoTime();
     private CompletableFuture<@Nullable StateVersion> pendingPoll = CompletableFuture.completedFuture(null);
 
-    /**
-     * Creates a detector.
-     *
-     * @param apiAddresses the API addresses to poll, as {@code HOST:PORT}
-     * @param tls presents this manager's certificate and trusts the managers of its cluster
-     * @param localVersion the latest state version known locally; responses based on an older version are ignored
-     */
     ManagerRemovalDetector(List<String> apiAddresses, SSLContext tls, Supplier<StateVersion> localVersion) {
         managers = apiAddresses.stream()
                 .map(api -> new ControlClient(tls, List.of(api), null))
@@ -77,11 +66,7 @@ final class ManagerRemovalDetector {
         });
     }
 
-    /**
-     * Checks the result of the last poll, and starts the next one if it is due.
-     *
-     * @throws IOException if another manager has reported that this one is no longer a member
-     */
+    /** Throws if another manager has reported this one as removed; otherwise polls them again if that is due. */
     void check() throws IOException {
         if (!pendingPoll.isDone()) {
             return;
@@ -89,13 +74,11 @@ final class ManagerRemovalDetector {
         StateVersion removedAt = pendingPoll.getNow(null);
         if (removedAt != null) {
             StateVersion ownVersion = localVersion.get();
-            throw new IOException(
-                    removedAt.epoch() > ownVersion.epoch()
-                            ? "the cluster was recovered to epoch " + removedAt.epoch()
-                                    + " without this manager, which is still in epoch " + ownVersion.epoch()
-                                    + "; delete its data directory and rejoin with a new token"
-                            : "this manager is no longer a cluster member; delete"
-                                    + " its data directory and rejoin with a new token");
+            String reason = removedAt.epoch() > ownVersion.epoch()
+                    ? "the cluster was recovered to epoch " + removedAt.epoch()
+                            + " without this manager, which is still in epoch " + ownVersion.epoch()
+                    : "this manager is no longer a cluster member";
+            throw new IOException(reason + "; delete its data directory and rejoin with a new token");
         }
         if (System.nanoTime() - lastPollNanos >= POLL_INTERVAL.toNanos()) {
             lastPollNanos = System.nanoTime();

@@ -2,6 +2,9 @@ package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.api.FabricView;
+import io.wgfabric.api.common.Bytes;
+import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.core.DeviceAdmission;
@@ -36,6 +39,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,11 +66,7 @@ public final class ManagerServer implements AutoCloseable {
         this.node = node;
     }
 
-    /**
-     * Bootstraps a new cluster with this machine as its first manager.
-     *
-     * @throws IOException if the data directory or a port is unavailable, in which case no files are left behind
-     */
+    /** Bootstraps a new cluster with this machine as its first manager. A failure leaves no files behind. */
     public static ManagerServer init(
             Path dataDirectory, ServerSettings settings, List<Prefix> pools, ServerEnvironment environment)
             throws IOException {
@@ -97,35 +97,20 @@ public final class ManagerServer implements AutoCloseable {
         return ManagerLauncher.join(dataDirectory, settings, token, managers, environment);
     }
 
-    /**
-     * Restarts an existing manager.
-     *
-     * @param settings the new settings, which are persisted
-     */
+    /** Restarts an existing manager with the given settings, which are persisted. */
     public static ManagerServer run(Path dataDirectory, ServerSettings settings, ServerEnvironment environment)
             throws IOException {
         return run(dataDirectory, settings, List.of(), environment);
     }
 
-    /**
-     * Restarts an existing manager when the addresses of the others may have changed. Returns once a quorum is
-     * connected.
-     *
-     * @param managers API addresses of other managers, which are persisted and used in addition to the known ones
-     */
+    /** Restarts an existing manager, with extra API addresses of the others. Returns once a quorum is connected. */
     public static ManagerServer run(
             Path dataDirectory, ServerSettings settings, List<HostPort> managers, ServerEnvironment environment)
             throws IOException {
         return ManagerLauncher.run(dataDirectory, settings, managers, environment);
     }
 
-    /**
-     * Changes the passphrase of the file in which a stopped manager stores the key for the cluster's secrets.
-     *
-     * @param passphrase the current passphrase, if any
-     * @param newPassphrase the new passphrase, or null to leave the file unencrypted
-     * @throws IOException if the passphrase is wrong or the manager is running, in which case nothing is changed
-     */
+    /** Changes the passphrase of a stopped manager's key file. A null passphrase leaves the file unencrypted. */
     public static void changePassphrase(
             Path dataDirectory, PassphraseProvider passphrase, byte @Nullable [] newPassphrase) throws IOException {
         try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
@@ -139,23 +124,14 @@ public final class ManagerServer implements AutoCloseable {
         return DataDirectory.localAddress(dataDirectory).isPresent();
     }
 
-    /**
-     * Deletes the leftovers of an unfinished bootstrap or join.
-     *
-     * @throws IOException if the directory contains a manager or is in use
-     */
+    /** Deletes the leftovers of an unfinished bootstrap or join. Fails if the directory holds a manager. */
     public static void clear(Path dataDirectory) throws IOException {
         try (DataDirectory directory = DataDirectory.create(dataDirectory)) {
             directory.discard();
         }
     }
 
-    /**
-     * Removes a stopped manager's interfaces and host rules and erases its data directory, without notifying the
-     * cluster.
-     *
-     * @throws IOException if the manager is running, in which case nothing is changed
-     */
+    /** Removes a stopped manager's interfaces, host rules and data directory, without notifying the cluster. */
     public static void erase(Path dataDirectory) throws IOException {
         try (DataDirectory directory = DataDirectory.open(dataDirectory)) {
             InProcessAgentLauncher.tearDown(directory.identityStore());
@@ -163,15 +139,11 @@ public final class ManagerServer implements AutoCloseable {
         }
     }
 
-    /** Returns the settings stored in a data directory. */
     public static ServerSettings settings(Path dataDirectory) throws IOException {
         return DataDirectory.settings(dataDirectory);
     }
 
-    /**
-     * Starts a manager's REST API and other services, once its Raft replica is open. On success, the server owns the
-     * data directory and the replica.
-     */
+    /** Starts a manager's REST API and other services. On success, the server owns the data directory and replica. */
     static ManagerServer serve(
             DataDirectory directory,
             ServerSettings settings,
@@ -191,22 +163,16 @@ public final class ManagerServer implements AutoCloseable {
         RejectionAggregator refusals = new RejectionAggregator();
         NodePresenceTracker presence = new NodePresenceTracker(new MonotonicClock(environment.clock()));
         fabric.onDatagram(presence::onGossip);
+        Function<FabricView, Bytes> sealingKey = sealingKeyUpdater::keyFor;
         RestApiContext context = new RestApiContext(
                 fabric,
                 keyring,
-                new NodeAdmission(
-                        fabric,
-                        keyring,
-                        netmaps,
-                        refusals,
-                        sealingKeyUpdater::keyFor,
-                        fabric.clock(),
-                        presence::isOffline),
+                new NodeAdmission(fabric, keyring, netmaps, refusals, sealingKey, fabric.clock(), presence::isOffline),
                 new TokenIssuer(fabric, keyring),
-                new SealingKeyRotation(fabric, sealingKeyUpdater::keyFor),
-                new SigningKeyRotation(fabric, keyring, sealingKeyUpdater::keyFor, fabric.clock()),
-                new PresharedKeyIssuer(fabric, sealingKeyUpdater::keyFor),
-                new DeviceAdmission(fabric, keyring, refusals, presence, sealingKeyUpdater::keyFor),
+                new SealingKeyRotation(fabric, sealingKey),
+                new SigningKeyRotation(fabric, keyring, sealingKey, fabric.clock()),
+                new PresharedKeyIssuer(fabric, sealingKey),
+                new DeviceAdmission(fabric, keyring, refusals, presence, sealingKey),
                 netmaps,
                 refusals,
                 presence,
@@ -216,7 +182,7 @@ public final class ManagerServer implements AutoCloseable {
                 fabric.clock());
         ManagerServer server = new ManagerServer(context, settings, node);
         try {
-            server.startServices(directory, node, advertised, addressBook, sealingKeyUpdater, credentials, environment);
+            server.startServices(directory, advertised, addressBook, sealingKeyUpdater, credentials, environment);
         } catch (IOException | RuntimeException e) {
             server.closeResources();
             throw e;
@@ -228,7 +194,6 @@ public final class ManagerServer implements AutoCloseable {
 
     private void startServices(
             DataDirectory directory,
-            IdentityStore node,
             AdvertisedAddresses advertised,
             ManagerAddressBook addressBook,
             SealingKeyUpdater sealingKeyUpdater,
@@ -237,24 +202,16 @@ public final class ManagerServer implements AutoCloseable {
             throws IOException {
         RestService service = new RestService(context);
         resources.addFirst(service);
-        resources.addFirst(environment
-                .frontend()
-                .serve(
-                        service,
-                        credentials.keyManager(),
-                        new PermissiveClientTrustManager(
-                                credentials.trustBundle().activeCa()),
-                        settings));
+        var trust = new PermissiveClientTrustManager(credentials.trustBundle().activeCa());
+        resources.addFirst(environment.frontend().serve(service, credentials.keyManager(), trust, settings));
         ManagerBackgroundTasks tasks = new ManagerBackgroundTasks(
                 context,
                 settings,
                 advertised,
                 addressBook,
                 sealingKeyUpdater,
-                new ManagerCertificateRenewer(
-                        node, credentials, context.fabric().clock()),
                 directory,
-                () -> ManagerRemovalDetector.of(directory, credentials, context.fabric()),
+                credentials,
                 this::onRemoved,
                 this::onHalted);
         resources.addFirst(tasks);
@@ -267,12 +224,9 @@ public final class ManagerServer implements AutoCloseable {
             resources.addFirst(agent);
             context.observedEndpoints().setSource(agent::observedEndpoint);
         }
-        LOGGER.log(
-                Level.INFO,
-                "Manager {0} is serving cluster {1} at {2}",
-                self().name(),
-                context.keyring().cluster(),
-                advertised.services().api());
+        ClusterId cluster = context.keyring().cluster();
+        String api = advertised.services().api();
+        LOGGER.log(Level.INFO, "Manager {0} is serving cluster {1} at {2}", self().name(), cluster, api);
     }
 
     private void onRemoved() {
@@ -291,12 +245,10 @@ public final class ManagerServer implements AutoCloseable {
         new Thread(this::close, "fabric-stop").start();
     }
 
-    /** Returns this manager's node in the replicated state. */
     public Node self() {
         return context.fabric().view().node(context.self()).orElseThrow();
     }
 
-    /** Returns the join token issuer. */
     public TokenIssuer tokens() {
         return context.tokens();
     }
@@ -316,10 +268,7 @@ public final class ManagerServer implements AutoCloseable {
         return removed.get();
     }
 
-    /**
-     * Returns the failure that halted this server, such as a disk error, or null if it is running or stopped for
-     * another reason.
-     */
+    /** Returns the failure that halted this server, such as a disk error, if any. */
     public @Nullable Throwable haltCause() {
         return haltCause;
     }
@@ -336,9 +285,7 @@ public final class ManagerServer implements AutoCloseable {
         }
     }
 
-    /**
-     * Removes the interfaces of a manager that was removed from the cluster. A normal shutdown leaves the tunnels up.
-     */
+    /** Deletes the WireGuard interfaces of a removed manager. A normal shutdown leaves the tunnels up. */
     private void tearDownInterfaces() {
         try {
             InProcessAgentLauncher.tearDown(node);

@@ -1,6 +1,7 @@
 package io.wgfabric.manager.server;
 
 import io.wgfabric.agent.system.NetworkConfigException;
+import io.wgfabric.agent.system.UdpPortAvailabilityChecker;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -12,24 +13,17 @@ import java.net.ServerSocket;
 public final class PortChecker {
     private PortChecker() {}
 
-    /**
-     * Checks all ports in the settings.
-     *
-     * @throws IOException if a port is in use or not permitted
-     */
     static void check(ServerSettings settings, ManagerHttpServer frontend) throws IOException {
         checkProcessPorts(settings, frontend);
         if (settings.tunnel()) {
             try {
-                io.wgfabric.agent.system.UdpPortAvailabilityChecker.requireFreeWireGuard(
-                        settings.wireguardPort(), settings.sparePort());
+                UdpPortAvailabilityChecker.requireFreeWireGuard(settings.wireguardPort(), settings.sparePort());
             } catch (NetworkConfigException e) {
                 throw new IOException(e.getMessage(), e);
             }
         }
     }
 
-    /** Checks the API port, for a server that is about to listen on it. */
     public static void checkApiPort(ServerSettings settings) throws IOException {
         requireFreeTcp(bindAddress(settings), settings.port(), "--port");
     }
@@ -38,14 +32,11 @@ public final class PortChecker {
         try {
             return InetAddress.getByName(settings.bind());
         } catch (IOException e) {
-            throw new IOException("cannot resolve bind address '" + settings.bind() + "'; use a different --bind", e);
+            throw new IOException("cannot resolve bind address '" + settings.bind() + "'; set another with --bind", e);
         }
     }
 
-    /**
-     * Checks that the ports that this process binds are free, skipping the WireGuard ports. WireGuard interfaces keep
-     * their ports while the manager is stopped.
-     */
+    /** Checks all ports except WireGuard's, which the interfaces keep while the manager is stopped. */
     static void checkProcessPorts(ServerSettings settings, ManagerHttpServer frontend) throws IOException {
         frontend.check(settings);
         InetAddress bind = bindAddress(settings);
@@ -59,10 +50,8 @@ public final class PortChecker {
         try (DatagramSocket socket = new DatagramSocket(null)) {
             socket.bind(new InetSocketAddress(bind, port));
         } catch (IOException e) {
-            throw new IOException(
-                    "cannot bind UDP port " + port + " (" + e.getMessage()
-                            + "); choose another with --stun-port, or 0 to disable STUN",
-                    e);
+            String remedy = "choose another with --stun-port, or 0 to disable STUN";
+            throw new IOException("cannot bind UDP port " + port + " (" + e.getMessage() + "); " + remedy, e);
         }
     }
 

@@ -1,5 +1,9 @@
 package io.wgfabric.manager.server;
 
+import static io.wgfabric.manager.server.ConnectivityProbe.acceptsTcp;
+import static io.wgfabric.manager.server.ConnectivityProbe.isTrustedServer;
+import static java.util.concurrent.CompletableFuture.supplyAsync;
+
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -23,7 +27,6 @@ import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,10 +55,7 @@ import javax.net.ssl.SSLContext;
  * them.
  */
 public final class QuorumRecovery implements AutoCloseable {
-    /**
-     * The maximum wait for the probe that checks whether another manager is still reachable. It exceeds the probe's own
-     * timeouts, so it only cuts off a hung DNS lookup.
-     */
+    /** The maximum wait for a connection test to another manager. It only cuts off a hung DNS lookup. */
     private static final long PROBE_TIMEOUT_SECONDS = 10;
 
     /**
@@ -84,43 +84,30 @@ public final class QuorumRecovery implements AutoCloseable {
     private final FabricView storedView;
     private final RecoveryPlan plan;
 
-    private QuorumRecovery(
-            DataDirectory directory,
-            ServerEnvironment environment,
-            ServerSettings settings,
-            IdentityStore.Identity identity,
-            FabricView storedView,
-            RecoveryPlan plan) {
+    private QuorumRecovery(DataDirectory directory, ServerEnvironment environment) throws IOException {
         this.directory = directory;
         this.environment = environment;
-        this.settings = settings;
-        this.identity = identity;
-        this.storedView = storedView;
-        this.plan = plan;
+        settings = directory.settings();
+        identity = directory.identityStore().identity();
+        if (!directory.hasLog()) {
+            throw new IOException(
+                    "the Raft log is missing on this manager; recover on another manager or restore a backup");
+        }
+        OfflineReplica replay = new OfflineReplica();
+        boolean voter;
+        try (OfflineRaftLog log = openStoppedLog(directory, identity)) {
+            log.replay(replay);
+            voter = log.voters().contains(identity.node().text());
+        }
+        storedView = replay.view();
+        plan = plan(directory.epoch(), storedView, identity.node(), voter);
     }
 
-    /**
-     * Opens a stopped manager's data directory and reads its state without changing it.
-     *
-     * @throws IOException if the manager is running or cannot be the survivor
-     */
+    /** Reads a stopped manager's state and plans the recovery, without changing anything. */
     public static QuorumRecovery open(Path dataDirectory, ServerEnvironment environment) throws IOException {
         DataDirectory directory = DataDirectory.open(dataDirectory);
         try {
-            ServerSettings settings = directory.settings();
-            IdentityStore.Identity identity = directory.identityStore().identity();
-            if (!directory.hasLog()) {
-                throw new IOException(
-                        "the Raft log is missing on this manager; recover on another manager or restore a backup");
-            }
-            OfflineReplica replay = new OfflineReplica();
-            boolean voter;
-            try (OfflineRaftLog log = openStoppedLog(directory, identity)) {
-                log.replay(replay);
-                voter = log.voters().contains(identity.node().text());
-            }
-            RecoveryPlan plan = plan(directory.epoch(), replay.view(), identity.node(), voter);
-            return new QuorumRecovery(directory, environment, settings, identity, replay.view(), plan);
+            return new QuorumRecovery(directory, environment);
         } catch (IOException | RuntimeException e) {
             directory.close();
             throw e;
@@ -187,7 +174,6 @@ public final class QuorumRecovery implements AutoCloseable {
         }
     }
 
-    /** Returns the name and address of each other manager that is reachable. */
     private List<String> reachableManagers() throws IOException {
         SSLContext tls = managerTls();
         Map<String, CompletableFuture<Boolean>> probes = new LinkedHashMap<>();
@@ -200,26 +186,16 @@ public final class QuorumRecovery implements AutoCloseable {
             otherManagers().forEach((name, services) -> {
                 HostPort api = HostPort.parse(services.api(), ServerSettings.DEFAULT_PORT);
                 HostPort replication = HostPort.parse(services.replication(), ServerSettings.DEFAULT_REPLICATION_PORT);
-                probes.put(
-                        name + " at " + api,
-                        CompletableFuture.supplyAsync(() -> ConnectivityProbe.isTrustedServer(api, tls), executor));
-                probes.put(
-                        name + " at " + replication,
-                        CompletableFuture.supplyAsync(() -> ConnectivityProbe.acceptsTcp(replication), executor));
+                probes.put(name + " at " + api, supplyAsync(() -> isTrustedServer(api, tls), executor));
+                probes.put(name + " at " + replication, supplyAsync(() -> acceptsTcp(replication), executor));
             });
             for (String address : directory.managers().replication()) {
                 HostPort replication = HostPort.parse(address, ServerSettings.DEFAULT_REPLICATION_PORT);
-                probes.putIfAbsent(
-                        "at " + replication,
-                        CompletableFuture.supplyAsync(() -> ConnectivityProbe.acceptsTcp(replication), executor));
+                probes.putIfAbsent("at " + replication, supplyAsync(() -> acceptsTcp(replication), executor));
             }
-            List<String> reachable = new ArrayList<>();
-            probes.forEach((label, probe) -> {
-                if (awaitProbe(probe)) {
-                    reachable.add(label);
-                }
-            });
-            return reachable;
+            return probes.keySet().stream()
+                    .filter(label -> awaitProbe(probes.get(label)))
+                    .toList();
         } finally {
             executor.shutdownNow();
         }
@@ -236,7 +212,6 @@ public final class QuorumRecovery implements AutoCloseable {
         }
     }
 
-    /** Returns the other managers in the stored state, by name. */
     private Map<String, ManagerEndpoints> otherManagers() {
         Map<String, ManagerEndpoints> others = new LinkedHashMap<>();
         for (Node node : storedView.nodes()) {
@@ -248,17 +223,13 @@ public final class QuorumRecovery implements AutoCloseable {
         return others;
     }
 
-    /** Returns an SSL context that presents this manager's certificate and trusts the managers of its cluster. */
     private SSLContext managerTls() throws IOException {
         ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
         return credentials.sslContext(new ClusterTrustManager(
                 credentials::trustBundle, identity.cluster(), other -> other.role() == Role.MGMT, environment.clock()));
     }
 
-    /**
-     * Starts the recovery by persisting a new epoch number, which fences this manager off from the old ones. This
-     * manager cannot start in any other epoch afterwards.
-     */
+    /** Starts the recovery by persisting a new epoch number, which permanently fences off the old managers. */
     void begin(String user, String reason) throws IOException {
         if (!plan.inProgress()) {
             directory.saveEpoch(new EpochState(plan.epoch(), true, new PendingRecovery(user, reason)));
@@ -273,22 +244,13 @@ public final class QuorumRecovery implements AutoCloseable {
 
     Revision commitEpoch() throws IOException {
         PendingRecovery pending = Objects.requireNonNull(directory.epoch().recovering());
-        ReplicatedFabric fabric = ReplicaLauncher.open(
-                identity.cluster(),
-                plan.epoch(),
-                identity.node(),
-                settings,
-                directory,
-                ManagerCredentials.of(directory.identityStore()),
-                false,
-                new ManagerAddressBook(identity.node(), ManagerAddresses.NONE),
-                environment);
-        try (fabric) {
-            BootstrapCommandSubmitter.submit(
-                    fabric,
-                    Actor.system(pending.who()),
-                    "recover:" + plan.epoch(),
-                    new RecoverCluster(plan.epoch(), identity.node(), pending.reason()));
+        NodeId self = identity.node();
+        ManagerCredentials credentials = ManagerCredentials.of(directory.identityStore());
+        ReplicaLauncher launcher =
+                new ReplicaLauncher(identity.cluster(), self, credentials, new ManagerAddressBook(self));
+        try (ReplicatedFabric fabric = launcher.open(plan.epoch(), settings, directory, false, environment)) {
+            RecoverCluster recover = new RecoverCluster(plan.epoch(), self, pending.reason());
+            BootstrapCommandSubmitter.submit(fabric, Actor.system(pending.who()), "recover:" + plan.epoch(), recover);
             return fabric.view().revision();
         }
     }

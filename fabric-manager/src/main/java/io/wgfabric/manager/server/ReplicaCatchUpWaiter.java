@@ -19,10 +19,7 @@ final class ReplicaCatchUpWaiter {
     private static final long POLL_MILLIS = 20;
     private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(3);
 
-    /**
-     * The maximum wait at startup for the managers to agree on the time. A manager that never reports its clock
-     * therefore cannot block startup.
-     */
+    /** The maximum wait at startup for the managers to agree on the time, in case one never reports its clock. */
     private static final Duration CLUSTER_TIME_TIMEOUT = Duration.ofSeconds(5);
 
     private ReplicaCatchUpWaiter() {}
@@ -33,8 +30,6 @@ final class ReplicaCatchUpWaiter {
      * cluster time: until clocks are compared, commands do not advance the time, and a recently expired token would be
      * accepted.
      *
-     * @param addressBook the managers to wait for
-     * @param removalDetector polled while waiting
      * @param renewal run every few seconds while waiting, because a certificate issued with a wrong clock locks this
      *     manager out until the clock is corrected and the certificate is reissued
      * @throws IOException if the replica halts or this manager is no longer a member
@@ -47,13 +42,9 @@ final class ReplicaCatchUpWaiter {
             Runnable renewal,
             Consumer<String> progress)
             throws IOException {
-        awaitCondition(
-                fabric,
-                new QuorumReadCondition(fabric),
-                removalDetector,
-                renewal,
-                () -> addressBook.describeMissing(fabric.log().status()),
-                progress);
+        Supplier<String> message =
+                () -> addressBook.describeMissing(fabric.log().status());
+        awaitCondition(fabric, new QuorumReadCondition(fabric), removalDetector, renewal, message, progress);
         if (!isMember(fabric, self)) {
             throw new IOException(
                     "this manager is no longer a cluster member; delete its data directory and rejoin with a new token");
@@ -70,15 +61,10 @@ final class ReplicaCatchUpWaiter {
                 || fabric.clock().clusterTime().isPresent();
     }
 
-    /** Waits until this manager is a voter. */
     static void awaitVoter(ReplicatedFabric fabric, NodeId self, Consumer<String> progress) throws IOException {
-        awaitCondition(
-                fabric,
-                () -> fabric.log().status().voters().contains(self.text()),
-                null,
-                () -> {},
-                () -> "waiting for promotion to voter; the replica has caught up",
-                progress);
+        BooleanSupplier isVoter = () -> fabric.log().status().voters().contains(self.text());
+        String message = "waiting for promotion to voter; the replica has caught up";
+        awaitCondition(fabric, isVoter, null, () -> {}, () -> message, progress);
     }
 
     private static boolean isMember(ReplicatedFabric fabric, NodeId self) {

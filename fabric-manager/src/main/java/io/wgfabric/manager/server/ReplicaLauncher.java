@@ -1,5 +1,7 @@
 package io.wgfabric.manager.server;
 
+import static java.util.Objects.requireNonNull;
+
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
@@ -11,69 +13,56 @@ import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** Starts a manager's Raft replica and updates its trusted CAs and peer addresses as the state changes. */
 final class ReplicaLauncher {
     private final ReplicationAuthorizer authorizer = new ReplicationAuthorizer();
+    private final ClusterId cluster;
+    private final NodeId self;
     private final ManagerCredentials credentials;
-    private final CertificateNodeIdResolver identities;
     private final ManagerAddressBook addressBook;
 
-    /**
-     * The clock for validating other managers' certificates. It is the local clock until that can be compared with
-     * their clocks.
-     */
-    private volatile InstantSource clock;
-
-    private ReplicaLauncher(
-            ClusterId cluster, ManagerCredentials credentials, ManagerAddressBook addressBook, InstantSource clock) {
-        this.clock = clock;
+    ReplicaLauncher(ClusterId cluster, NodeId self, ManagerCredentials credentials, ManagerAddressBook addressBook) {
+        this.cluster = cluster;
+        this.self = self;
         this.credentials = credentials;
-        identities = new CertificateNodeIdResolver(cluster, credentials::trustBundle);
         this.addressBook = addressBook;
     }
 
-    /**
-     * Opens the log, restores the persisted state, and starts replicating.
-     *
-     * @param addressBook updated from the replicated state from now on
-     */
-    static ReplicatedFabric open(
-            ClusterId cluster,
+    /** Opens the Raft log, restores the persisted state, and starts replicating. */
+    ReplicatedFabric open(
             long epoch,
-            NodeId self,
             ServerSettings settings,
             DataDirectory directory,
-            ManagerCredentials credentials,
             boolean bootstrap,
-            ManagerAddressBook addressBook,
             ServerEnvironment environment)
             throws IOException {
-        InstantSource clock = environment.clock();
-        ReplicaLauncher launcher = new ReplicaLauncher(cluster, credentials, addressBook, clock);
+        // Certificates are validated with the local clock until it can be compared with the other managers' clocks.
+        AtomicReference<InstantSource> clock = new AtomicReference<>(environment.clock());
         ClusterTrustManager managerTrust = new ClusterTrustManager(
-                credentials::trustBundle, cluster, launcher.authorizer, () -> launcher.clock.instant());
+                credentials::trustBundle,
+                cluster,
+                authorizer,
+                () -> requireNonNull(clock.get()).instant());
+        ReplicatedLogFactory.LogConfig config = new ReplicatedLogFactory.LogConfig(
+                cluster,
+                epoch,
+                self,
+                new InetSocketAddress(settings.bind(), settings.replicationPort()),
+                new HostPort(settings.advertise(), settings.replicationPort()).resolve(),
+                directory.raftDirectory(),
+                bootstrap,
+                addressBook::replicationAddresses,
+                credentials.sslContext(managerTrust),
+                new CertificateNodeIdResolver(cluster, credentials::trustBundle),
+                authorizer::isAllowed,
+                authorizer::isAllowedSource);
         ReplicatedFabric fabric = ReplicatedFabric.open(
-                environment
-                        .logFactory()
-                        .open(new ReplicatedLogFactory.LogConfig(
-                                cluster,
-                                epoch,
-                                self,
-                                new InetSocketAddress(settings.bind(), settings.replicationPort()),
-                                new HostPort(settings.advertise(), settings.replicationPort()).resolve(),
-                                directory.raftDirectory(),
-                                bootstrap,
-                                addressBook::replicationAddresses,
-                                credentials.sslContext(managerTrust),
-                                launcher.identities,
-                                launcher.authorizer::isAllowed,
-                                launcher.authorizer::isAllowedSource)),
-                clock,
-                environment.featureLevel());
-        launcher.clock = fabric.clock();
-        launcher.update(fabric, fabric.view());
-        var unused = fabric.watch(view -> launcher.update(fabric, view));
+                environment.logFactory().open(config), environment.clock(), environment.featureLevel());
+        clock.set(fabric.clock());
+        update(fabric, fabric.view());
+        var unused = fabric.watch(view -> update(fabric, view));
         return fabric;
     }
 

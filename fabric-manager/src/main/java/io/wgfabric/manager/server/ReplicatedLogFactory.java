@@ -27,16 +27,12 @@ public interface ReplicatedLogFactory {
     /** The log size in bytes that triggers a snapshot, equal to the default of {@link JGroupsLog}. */
     long SNAPSHOT_BYTES = 32L << 20;
 
-    /** The number of heartbeats that a leader sends per election timeout. */
     int HEARTBEATS_PER_TIMEOUT = 5;
 
     /**
      * The configuration of a manager's replicated log.
      *
      * @param epoch the cluster epoch; managers in other epochs are not connected
-     * @param bind the listen address
-     * @param advertised the address at which the other managers reach this one
-     * @param bootstrap whether this is the first manager of a new cluster
      * @param managers the known replication addresses of the other managers
      * @param tls presents this manager's certificate and accepts only managers
      * @param identities maps a certificate chain to the manager that it currently identifies
@@ -60,7 +56,7 @@ public interface ReplicatedLogFactory {
     /** Opens a log without starting it. */
     ReplicatedLog open(LogConfig config);
 
-    /** Opens the production log, which is Raft over JGroups. */
+    /** Opens the Raft log that is used in production, which communicates over JGroups. */
     static ReplicatedLog jgroups(LogConfig config) {
         return build(builder(config), config);
     }

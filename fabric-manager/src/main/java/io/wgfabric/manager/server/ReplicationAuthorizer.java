@@ -21,7 +21,6 @@ final class ReplicationAuthorizer implements Predicate<NodeIdentity> {
     private volatile @Nullable ReplicatedLog log;
     private volatile @Nullable FabricView view;
 
-    /** Sets the Raft log and the cluster state against which other managers are authorized. */
     void update(ReplicatedLog newLog, FabricView newView) {
         log = newLog;
         view = newView;
@@ -32,10 +31,7 @@ final class ReplicationAuthorizer implements Predicate<NodeIdentity> {
         return identity.role() == Role.MGMT && isAllowed(identity.node());
     }
 
-    /**
-     * Returns whether a Raft member may send messages to this one. Its certificate was verified when it connected.
-     * Cheap enough to call for every message.
-     */
+    /** Returns whether a Raft member, whose certificate is already verified, may send messages to this one. */
     boolean isAllowed(String member) {
         return NodeId.isValid(member) && isAllowed(new NodeId(member));
     }
@@ -64,10 +60,7 @@ final class ReplicationAuthorizer implements Predicate<NodeIdentity> {
         return !isUpToDate(currentView) && !(currentView != null && currentView.isRemovedManager(manager));
     }
 
-    /**
-     * Returns whether this manager's copy of the cluster state is known to be current. A leader has all committed
-     * entries; a follower may lag.
-     */
+    /** Returns whether the local cluster state is known to be current, which is true only on the Raft leader. */
     private boolean isUpToDate(@Nullable FabricView currentView) {
         ReplicatedLog currentLog = log;
         return currentView != null

@@ -95,10 +95,9 @@ final class SealingKeyUpdater {
                         + " the cluster's secrets; rotate the sealing key again");
             }
             file.replace(newKey);
+            String message = "Saved sealing key generation {0} (the new key that encrypts the cluster secrets)";
             LOGGER.log(
-                    Level.INFO,
-                    "Saved sealing key generation {0} (the new key that encrypts the cluster secrets)",
-                    Integer.toString(view.sealingKeyState().generation()));
+                    Level.INFO, message, Integer.toString(view.sealingKeyState().generation()));
         } finally {
             Arrays.fill(newKey, (byte) 0);
         }

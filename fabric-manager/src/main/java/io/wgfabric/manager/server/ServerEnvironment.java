@@ -43,19 +43,17 @@ public record ServerEnvironment(
                 CertificateAuthority.NODE_CERT_LIFETIME);
     }
 
-    /** Returns a copy that supports only the given feature level, to simulate an older manager version. */
+    /** Returns a copy that supports only the commands of an older manager version, for tests. */
     ServerEnvironment withFeatureLevel(int level) {
         return new ServerEnvironment(
                 frontend, logFactory, agentLauncher, clock, progress, level, passphrase, certificateLifetime);
     }
 
-    /** Returns a copy with the given passphrase provider. */
     public ServerEnvironment withPassphrase(PassphraseProvider provider) {
         return new ServerEnvironment(
                 frontend, logFactory, agentLauncher, clock, progress, featureLevel, provider, certificateLifetime);
     }
 
-    /** Returns a copy with the given certificate lifetime. */
     ServerEnvironment withCertificateLifetime(Duration lifetime) {
         return new ServerEnvironment(
                 frontend, logFactory, agentLauncher, clock, progress, featureLevel, passphrase, lifetime);

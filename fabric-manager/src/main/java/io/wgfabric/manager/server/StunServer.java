@@ -19,9 +19,7 @@ import java.util.Optional;
  * socket buffer, and clients retry.
  */
 final class StunServer implements AutoCloseable {
-    /**
-     * The maximum burst of STUN responses to one source address. It prevents reflection attacks on spoofed addresses.
-     */
+    /** The maximum burst of STUN responses to one address, which limits reflection attacks. */
     static final int BURST = 200;
 
     static final int PER_SECOND = 20;
@@ -43,11 +41,6 @@ final class StunServer implements AutoCloseable {
         this.channel = channel;
     }
 
-    /**
-     * Starts a server.
-     *
-     * @throws IOException if the port cannot be bound
-     */
     static StunServer start(String bind, int port) throws IOException {
         DatagramChannel channel = DatagramChannel.open();
         try {

@@ -74,7 +74,6 @@ public final class DataDirectory implements AutoCloseable {
         /** The maximum length of each address list, enough to combine every manager's host with every port. */
         private static final int MAX_ADDRESSES = Limits.MAX_MANAGERS * Limits.MAX_MANAGERS;
 
-        /** Returns the addresses of the given manager nodes. */
         public static ManagerAddresses of(Collection<Node> managers, NodeId self) {
             return new ManagerAddresses(
                     managers.stream()
@@ -88,7 +87,6 @@ public final class DataDirectory implements AutoCloseable {
                             .toList());
         }
 
-        /** Returns these addresses followed by the given ones, without duplicates. */
         public ManagerAddresses merge(ManagerAddresses others) {
             return new ManagerAddresses(union(replication, others.replication), union(api, others.api));
         }
@@ -100,27 +98,18 @@ public final class DataDirectory implements AutoCloseable {
                     .toList();
         }
 
-        /**
-         * Adds managers whose API addresses an operator specified. Their replication ports cannot be queried while no
-         * manager is serving, so every replication port known in the cluster is tried.
-         *
-         * @param ownReplicationPort this manager's replication port
-         */
+        /** Adds managers by API address. Their replication ports are unknown, so every known port is tried. */
         public ManagerAddresses withHints(List<HostPort> hints, int ownReplicationPort) {
-            List<Integer> ports = Stream.concat(
-                            Stream.of(ownReplicationPort),
-                            replication.stream()
-                                    .map(address -> HostPort.parse(address, ownReplicationPort)
-                                            .port()))
-                    .distinct()
+            Set<Integer> ports = new LinkedHashSet<>(List.of(ownReplicationPort));
+            for (String address : replication) {
+                ports.add(HostPort.parse(address, ownReplicationPort).port());
+            }
+            List<String> candidates = hints.stream()
+                    .flatMap(address -> ports.stream().map(port -> new HostPort(address.host(), port)))
+                    .map(HostPort::toString)
                     .toList();
-            return new ManagerAddresses(
-                            hints.stream()
-                                    .flatMap(address -> ports.stream().map(port -> new HostPort(address.host(), port)))
-                                    .map(HostPort::toString)
-                                    .toList(),
-                            hints.stream().map(HostPort::toString).toList())
-                    .merge(this);
+            List<String> apis = hints.stream().map(HostPort::toString).toList();
+            return new ManagerAddresses(candidates, apis).merge(this);
         }
     }
 
@@ -138,10 +127,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /**
-     * The user who started an unfinished quorum recovery, and the reason given. A retry reuses both, so that it submits
-     * the same command.
-     */
+    /** Who started an unfinished quorum recovery, and why. A retry reuses both to submit the same command. */
     public record PendingRecovery(String who, String reason) {}
 
     /** Returns the path of the admin credential file, which exists only in the first manager's data directory. */
@@ -149,7 +135,6 @@ public final class DataDirectory implements AutoCloseable {
         return root.resolve(OPERATOR);
     }
 
-    /** Returns the directory that holds the manager's node identity. */
     public static Path nodeDirectory(Path root) {
         return root.resolve(NODE);
     }
@@ -162,17 +147,11 @@ public final class DataDirectory implements AutoCloseable {
         ServerSettings settings = read(root, SETTINGS, ServerSettings.class);
         Set<String> addresses = new LinkedHashSet<>();
         addresses.add(settings.apiAddress().toString());
-        if (Files.exists(root.resolve(MANAGERS))) {
-            addresses.addAll(read(root, MANAGERS, ManagerAddresses.class).api());
-        }
+        addresses.addAll(managers(root).api());
         return List.copyOf(addresses);
     }
 
-    /**
-     * Locks a directory for a new manager, creating it if necessary.
-     *
-     * @throws IOException if it already contains a manager, is in use, or is not writable
-     */
+    /** Locks a data directory for a new manager, creating it if necessary. Fails if it already holds a manager. */
     public static DataDirectory create(Path root) throws IOException {
         boolean created = !Files.exists(root);
         AtomicFiles.createDirectory(root);
@@ -189,7 +168,7 @@ public final class DataDirectory implements AutoCloseable {
     private void requireNoManager() throws IOException {
         if (Files.exists(root.resolve(SETTINGS))) {
             throw new IOException(root + " already contains a manager; start it with 'fabric server run --data " + root
-                    + "', or use a different --data");
+                    + "', or choose another directory with --data");
         }
         boolean logExists = Files.exists(root.resolve(RAFT));
         // These files exist only if the manager joined a cluster or served; an interrupted init does not leave them.
@@ -198,7 +177,7 @@ public final class DataDirectory implements AutoCloseable {
                 || (identityStore().hasJoined() && !logExists);
         if (admitted && logExists) {
             throw new IOException(root.resolve(SETTINGS) + " is missing, but " + root
-                    + " contains other manager data; restore the file from a backup, or use a different --data");
+                    + " contains other manager data; restore the file from a backup, or choose another directory");
         }
         boolean hasLeftovers = logExists || Files.exists(root.resolve(NODE)) || Files.exists(root.resolve(SEALING_KEY));
         if (!admitted && hasLeftovers) {
@@ -207,7 +186,6 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Locks the data directory of an existing manager. */
     public static DataDirectory open(Path root) throws IOException {
         requireManager(root);
         return new DataDirectory(root, false, lock(root));
@@ -229,9 +207,9 @@ public final class DataDirectory implements AutoCloseable {
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         } catch (AccessDeniedException e) {
             throw new IOException(
-                    "cannot write " + root + ": permission denied; run as its owner or use a different --data", e);
+                    "cannot write " + root + ": permission denied; run as its owner or choose another with --data", e);
         } catch (IOException e) {
-            throw new IOException("cannot write " + root + ": " + e.getMessage() + "; use a different --data", e);
+            throw new IOException("cannot write " + root + ": " + e.getMessage() + "; choose another with --data", e);
         }
         FileLock fileLock = null;
         try {
@@ -261,10 +239,7 @@ public final class DataDirectory implements AutoCloseable {
         return OfflineRaftLog.exists(root.resolve(RAFT));
     }
 
-    /**
-     * Returns the persisted cluster epoch (disaster recovery counter). If none has been persisted, returns epoch 1
-     * without a log.
-     */
+    /** Returns the persisted cluster epoch (disaster recovery counter), which is 1 by default. */
     public EpochState epoch() throws IOException {
         return Files.exists(root.resolve(EPOCH)) ? read(EPOCH, EpochState.class) : new EpochState(1, false, null);
     }
@@ -305,10 +280,7 @@ public final class DataDirectory implements AutoCloseable {
         createdKeyFile = file;
     }
 
-    /**
-     * Returns the path of the file with the key that encrypts the cluster's secrets. This is the configured path, or
-     * the default in this directory.
-     */
+    /** Returns the path of the file with the key that encrypts the cluster's secrets. */
     public Path sealingKey(ServerSettings settings) {
         return sealingKey(root, settings);
     }
@@ -333,7 +305,6 @@ public final class DataDirectory implements AutoCloseable {
         write(OPERATOR, operator);
     }
 
-    /** Returns the last known manager addresses. */
     public ManagerAddresses managers() throws IOException {
         return managers(root);
     }
@@ -375,10 +346,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /**
-     * Deletes all manager files except the lock. The log is deleted last, because it marks the remaining files as
-     * leftovers of an unfinished init.
-     */
+    /** Deletes all manager files except the lock. The Raft log goes last, because it marks the rest as leftovers. */
     private void erase() throws IOException {
         for (String name : List.of(SETTINGS, OPERATOR, MANAGERS, EPOCH)) {
             Files.deleteIfExists(root.resolve(name));

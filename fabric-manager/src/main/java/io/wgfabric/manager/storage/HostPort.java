@@ -15,18 +15,9 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 
-/**
- * A host and port, parsed from {@code HOST}, {@code HOST:PORT}, {@code ADDRESS} or {@code [ADDRESS]:PORT}.
- *
- * @param host a host name or IP address, without brackets
- */
+/** A host and port, parsed from {@code HOST}, {@code HOST:PORT}, {@code ADDRESS} or {@code [ADDRESS]:PORT}. */
 public record HostPort(String host, int port) {
 
-    /**
-     * Parses a host with an optional port.
-     *
-     * @throws IllegalArgumentException if the text is malformed
-     */
     public static HostPort parse(String text, int defaultPort) {
         int colon = text.lastIndexOf(':');
         boolean bareV6 = colon >= 0 && text.indexOf(':') != colon && !text.startsWith("[");
@@ -46,12 +37,10 @@ public record HostPort(String host, int port) {
         throw new IllegalArgumentException("invalid address '" + text + "': expected HOST or HOST:PORT");
     }
 
-    /** Resolves the host, blocking on DNS. */
     public InetSocketAddress resolve() {
         return new InetSocketAddress(host, port);
     }
 
-    /** Resolves a host to its IP addresses. */
     public static List<Address> resolveAll(String host) throws IOException {
         try {
             return Arrays.stream(InetAddress.getAllByName(host))
@@ -74,8 +63,7 @@ public record HostPort(String host, int port) {
      */
     public static String detectLocalAddress() {
         try (DatagramSocket socket = new DatagramSocket()) {
-            // Connecting a UDP socket sends nothing; it only performs a route lookup. The address is in TEST-NET-1 (RFC
-            // 5737).
+            // Connecting a UDP socket only looks up the route. The address is in TEST-NET-1 (RFC 5737).
             socket.connect(InetAddress.getByAddress(new byte[] {(byte) 192, 0, 2, 1}), 9);
             InetAddress routed = socket.getLocalAddress();
             if (!routed.isAnyLocalAddress() && !routed.isLoopbackAddress()) {
@@ -83,7 +71,6 @@ public record HostPort(String host, int port) {
             }
         } catch (IOException | UncheckedIOException e) {
             // No default route: fall back to the interface addresses.
-            return firstInterfaceAddress();
         }
         return firstInterfaceAddress();
     }

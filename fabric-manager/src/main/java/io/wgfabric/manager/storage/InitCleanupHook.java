@@ -4,10 +4,7 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 
-/**
- * A shutdown hook that deletes a partially initialized data directory if the process is terminated. Closing it
- * unregisters the hook.
- */
+/** A shutdown hook that deletes a partially initialized data directory, unless it is closed first. */
 public final class InitCleanupHook implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(InitCleanupHook.class.getName());
 
@@ -17,7 +14,6 @@ public final class InitCleanupHook implements AutoCloseable {
         this.hook = hook;
     }
 
-    /** Registers the hook for a newly created data directory. */
     public static InitCleanupHook register(DataDirectory directory) {
         Thread hook = new Thread(() -> discard(directory), "fabric-cleanup");
         Runtime.getRuntime().addShutdownHook(hook);

@@ -58,11 +58,7 @@ public record OperatorFile(
         this(cluster, managers, authority, credential, null);
     }
 
-    /**
-     * Returns this file with a currently valid credential. A user's ID token is refreshed and saved if it is due.
-     *
-     * @throws IOException if the identity provider rejects the refresh or fails
-     */
+    /** Returns these credentials, first refreshing and saving a user's ID token if that is due. */
     public OperatorFile refreshIfDue(Path file) throws IOException {
         if (signIn == null || signIn.refreshToken() == null || Instant.now().isBefore(signIn.renewAt())) {
             return this;
@@ -73,21 +69,13 @@ public record OperatorFile(
         } catch (SignInRejectedException e) {
             throw new IOException(e.getMessage() + "; sign in again with 'fabric operator login'", e);
         }
-        OperatorFile refreshed = new OperatorFile(
-                cluster,
-                managers,
-                authority,
-                tokens.idToken(),
-                OidcSession.of(signIn.issuer(), signIn.client(), tokens.refreshToken(), signIn.recheckSeconds()));
+        OidcSession session =
+                OidcSession.of(signIn.issuer(), signIn.client(), tokens.refreshToken(), signIn.recheckSeconds());
+        OperatorFile refreshed = new OperatorFile(cluster, managers, authority, tokens.idToken(), session);
         refreshed.write(file);
         return refreshed;
     }
 
-    /**
-     * Reads an operator file.
-     *
-     * @throws IOException if the file is missing, unreadable or malformed
-     */
     public static OperatorFile read(Path file) throws IOException {
         try {
             return Json.mapper().readValue(Files.readAllBytes(file), OperatorFile.class);
@@ -95,18 +83,17 @@ public record OperatorFile(
             throw new IOException("operator file " + file + " not found; specify another with --context", e);
         } catch (AccessDeniedException e) {
             throw new IOException(
-                    "cannot read " + file + ": permission denied; run as its owner or use a different --context", e);
+                    "cannot read " + file + ": permission denied; run as its owner or select another with --context",
+                    e);
         } catch (JacksonException e) {
             throw new IOException(file + " is not a valid operator file", e);
         }
     }
 
-    /** Returns a copy with the given CA certificate. */
     public OperatorFile withCa(Bytes newCa) {
         return new OperatorFile(cluster, managers, newCa, credential, signIn);
     }
 
-    /** Returns a copy with the given manager addresses. */
     public OperatorFile withManagers(List<String> addresses) {
         return new OperatorFile(cluster, addresses, authority, credential, signIn);
     }

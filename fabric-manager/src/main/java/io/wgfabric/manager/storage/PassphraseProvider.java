@@ -13,7 +13,6 @@ public interface PassphraseProvider {
      *
      * @param required whether the file is encrypted, so that prompting the user is appropriate
      * @return the passphrase, which the caller must wipe, or null if there is none
-     * @throws IOException if the passphrase cannot be read
      */
     byte @Nullable [] read(boolean required) throws IOException;
 }

@@ -29,7 +29,6 @@ import tools.jackson.core.JacksonException;
  */
 public final class SealingKeyFile {
     private static final int VERSION = 1;
-    /** The maximum file size, which exceeds that of any valid file. */
     private static final int MAX_BYTES = 4096;
 
     private static final Set<PosixFilePermission> NON_OWNER_PERMISSIONS = EnumSet.complementOf(EnumSet.of(
@@ -68,16 +67,11 @@ public final class SealingKeyFile {
         this.lock = lock;
     }
 
-    /**
-     * Creates the key file of a new manager.
-     *
-     * @param sealingKey null if the cluster supplies it later
-     * @throws IOException if the file already exists or cannot be written
-     */
+    /** Creates the key file of a new manager. The cluster's key is null if it is supplied later, during the join. */
     public static SealingKeyFile create(Path file, byte @Nullable [] sealingKey, PassphraseProvider passphrase)
             throws IOException {
         if (Files.exists(file)) {
-            throw new IOException(file + " already exists; use a different --sealing-key");
+            throw new IOException(file + " already exists; choose another key file with --sealing-key");
         }
         byte[] secret = passphrase.read(false);
         SealingKeyFile created = new SealingKeyFile(
@@ -99,26 +93,19 @@ public final class SealingKeyFile {
         }
     }
 
-    /**
-     * Opens the file left by an interrupted join, or creates a new one. A retried join must present the same public
-     * key.
-     */
+    /** Opens the key file left by an interrupted join, whose retry must use the same public key, or creates one. */
     public static SealingKeyFile openForJoin(Path file, PassphraseProvider passphrase) throws IOException {
         if (!Files.exists(file)) {
             return create(file, null, passphrase);
         }
         SealingKeyFile existing = open(file, passphrase);
         if (existing.sealingKey != null) {
-            throw new IOException(file + " belongs to another manager; use a different --sealing-key");
+            throw new IOException(file + " belongs to another manager; choose another key file with --sealing-key");
         }
         return existing;
     }
 
-    /**
-     * Opens an existing key file.
-     *
-     * @throws IOException if the file is missing, corrupt or accessible to other users, or the passphrase is wrong
-     */
+    /** Opens an existing key file, unless other users can access it. */
     public static SealingKeyFile open(Path file, PassphraseProvider passphrase) throws IOException {
         byte[] bytes = read(file);
         try {
@@ -143,10 +130,8 @@ public final class SealingKeyFile {
             }
             return Files.readAllBytes(file);
         } catch (NoSuchFileException e) {
-            throw new IOException(
-                    "sealing key file " + file + " not found; restore it, specify its path with --sealing-key,"
-                            + " or rejoin with a different --data",
-                    e);
+            String remedy = "restore it, specify its path with --sealing-key, or rejoin with a new data directory";
+            throw new IOException("sealing key file " + file + " not found; " + remedy, e);
         } catch (AccessDeniedException e) {
             throw new IOException("cannot read " + file + ": permission denied; run as its owner", e);
         }
@@ -169,11 +154,9 @@ public final class SealingKeyFile {
         byte[] unusedPassphrase = passphrase.read(false);
         if (unusedPassphrase != null) {
             Arrays.fill(unusedPassphrase, (byte) 0);
-            LOGGER.log(
-                    Level.WARNING,
-                    "Ignoring the passphrase because {0} is not encrypted;"
-                            + " encrypt it with ''fabric server passphrase''",
-                    file);
+            String message = "Ignoring the passphrase because {0} is not encrypted;"
+                    + " encrypt it with ''fabric server passphrase''";
+            LOGGER.log(Level.WARNING, message, file);
         }
         return new SealingKeyFile(file, ManagerEncryptionKey.of(managerKey), stored.sealingKey(), null);
     }

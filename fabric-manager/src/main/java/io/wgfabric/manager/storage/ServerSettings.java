@@ -1,21 +1,16 @@
 package io.wgfabric.manager.storage;
 
 import java.nio.file.Path;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a manager, persisted as {@code settings.json} in its data directory.
  *
- * @param name the node name
  * @param advertise the host name or address at which other nodes reach this manager
  * @param advertisedPort the API port as seen by other nodes
- * @param bind the listen address
- * @param port the TCP port of the REST API
- * @param replicationPort the TCP port for replication between managers
- * @param wireguardPort the UDP port of the main WireGuard interface
- * @param sparePort the UDP port of the spare WireGuard interface
+ * @param sparePort the UDP port of the standby WireGuard interface, which carries traffic during a key rotation
  * @param stunPort the UDP port of the STUN server, or 0 to disable it
- * @param interfaceName the name of the main interface
  * @param tunnel whether this manager joins the mesh, which requires permission to create interfaces
  * @param sealingKey the path of the sealing key file, or null for {@code sealing.key} in the data directory
  */
@@ -39,11 +34,8 @@ public record ServerSettings(
     public static final String DEFAULT_INTERFACE = "wgf0";
 
     public ServerSettings {
-        checkPort(advertisedPort);
-        checkPort(port);
-        checkPort(replicationPort);
-        checkPort(wireguardPort);
-        checkPort(sparePort);
+        IntStream.of(advertisedPort, port, replicationPort, wireguardPort, sparePort)
+                .forEach(ServerSettings::checkPort);
         if (stunPort != 0) {
             checkPort(stunPort);
         }
@@ -103,7 +95,6 @@ public record ServerSettings(
                 file.toAbsolutePath().normalize().toString());
     }
 
-    /** Returns the advertised address of the REST API. */
     public HostPort apiAddress() {
         return new HostPort(advertise, advertisedPort);
     }

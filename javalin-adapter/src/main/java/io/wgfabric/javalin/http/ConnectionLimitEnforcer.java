@@ -1,6 +1,7 @@
 package io.wgfabric.javalin.http;
 
 import io.wgfabric.core.ratelimit.ClientIpNormalizer;
+import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.rest.RestService;
 import io.wgfabric.manager.rest.watch.FairConnectionLimiter;
 import java.net.InetSocketAddress;
@@ -56,13 +57,12 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
     }
 
     /** Returns the callback through which the handler controls a request's connection. */
-    static io.wgfabric.manager.http.RestRequest.Connection of(Request request) {
+    static RestRequest.Connection of(Request request) {
         return request.getAttribute(REQUEST_ATTRIBUTE) instanceof InFlightRequest inFlight
                 ? inFlight
-                : io.wgfabric.manager.http.RestRequest.Connection.NOOP;
+                : RestRequest.Connection.NOOP;
     }
 
-    /** Returns the number of unauthenticated connections. */
     int unauthenticatedCount() {
         return unauthenticated.size();
     }
@@ -81,11 +81,6 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
         }
     }
 
-    /**
-     * Returns the state tracked for a client connection, or null if there is none.
-     *
-     * @param decrypted the endpoint inside the TLS connection
-     */
     private @Nullable ClientConnection client(EndPoint decrypted) {
         return decrypted instanceof SslEndPoint inner
                 ? clients.get(inner.getSslConnection().getEndPoint())
@@ -109,7 +104,6 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
             }
         } catch (SSLPeerUnverifiedException e) {
             // The client presented no certificate, which is normal for operators.
-            return;
         }
     }
 
@@ -137,7 +131,7 @@ final class ConnectionLimitEnforcer extends Handler.Wrapper implements Connectio
     }
 
     /** A request in flight, with its deadline and reserved response memory. */
-    private final class InFlightRequest implements io.wgfabric.manager.http.RestRequest.Connection {
+    private final class InFlightRequest implements RestRequest.Connection {
         private final ClientConnection client;
         private final Scheduler.Task deadline;
         private int heldKib;

@@ -56,7 +56,6 @@ public record ConnectionLimits(
             64,
             HEAP_KIB / 16);
 
-    /** Returns the timeout from the end of one request to the end of the next request's headers. */
     Duration nextRequest() {
         return idle.plus(headers);
     }

@@ -19,6 +19,9 @@ import org.eclipse.jetty.http2.HTTP2Connection;
 import org.eclipse.jetty.http2.frames.PingFrame;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint.SslSessionData;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.Promise;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * Javalin. Unlike Javalin's own routes, it never blocks a thread on a slow client. A request whose body takes too long
  * is rejected even if data keeps trickling in.
  */
-final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
+final class JettyHandler extends Handler.Wrapper {
     private final String prefix;
     private final RequestHandler handler;
     private final Duration bodyTimeout;
@@ -48,8 +51,7 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
     }
 
     @Override
-    public boolean handle(org.eclipse.jetty.server.Request in, org.eclipse.jetty.server.Response out, Callback callback)
-            throws Exception {
+    public boolean handle(Request in, Response out, Callback callback) throws Exception {
         if (!String.valueOf(in.getHttpURI().getPath()).startsWith(prefix)) {
             return super.handle(in, out, callback);
         }
@@ -66,17 +68,15 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
 
     private void readBody(JettyExchange exchange) {
         String remoteAddress = exchange.remoteAddress();
-        long maxBytes = exchange.in().getLength() < 0
-                ? RequestHandler.MAX_BODY_BYTES
-                : exchange.in().getLength();
+        long length = exchange.in().getLength();
+        long maxBytes = length < 0 ? RequestHandler.MAX_BODY_BYTES : length;
         int kib = (int) (maxBytes / 1024) + 1;
         if (!bodyBuffers.tryAcquire(remoteAddress, kib)) {
             reject(exchange, 503);
             return;
         }
         CompletableFuture<byte[]> body = new CompletableFuture<>();
-        // Copy the body: a buffer from asByteBufferAsync returns to the pool and would be overwritten by another
-        // request.
+        // Copy the body: another request would overwrite a pooled buffer from asByteBufferAsync.
         Content.Source.asByteArrayAsync(
                 exchange.in(),
                 RequestHandler.MAX_BODY_BYTES,
@@ -91,12 +91,10 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
         var unused = body.orTimeout(bodyTimeout.toMillis(), TimeUnit.MILLISECONDS)
                 .whenComplete((bytes, failure) -> {
                     bodyBuffers.release(remoteAddress, kib);
-                    if (failure != null) {
-                        reject(
-                                exchange,
-                                failure instanceof TimeoutException
-                                        ? 408
-                                        : failure instanceof IllegalStateException ? 413 : 400);
+                    if (failure instanceof TimeoutException) {
+                        reject(exchange, 408);
+                    } else if (failure != null) {
+                        reject(exchange, failure instanceof IllegalStateException ? 413 : 400);
                     } else if (reader.equals(Thread.currentThread())) {
                         dispatch(exchange, bytes);
                     } else {
@@ -129,11 +127,9 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
         exchange.send(errorRenderer.apply(ProblemDetails.ofHttp(status)));
     }
 
-    /** A Jetty request together with its response and completion callback. */
-    record JettyExchange(org.eclipse.jetty.server.Request in, org.eclipse.jetty.server.Response out, Callback callback)
-            implements RestResponse.StreamOutput {
+    record JettyExchange(Request in, Response out, Callback callback) implements RestResponse.StreamOutput {
         String remoteAddress() {
-            return org.eclipse.jetty.server.Request.getRemoteAddr(in);
+            return Request.getRemoteAddr(in);
         }
 
         RestRequest request(byte[] body) {
@@ -150,10 +146,7 @@ final class JettyHandler extends org.eclipse.jetty.server.Handler.Wrapper {
                     ConnectionLimitEnforcer.of(in));
         }
 
-        /**
-         * Returns a request header. HTTP/2 carries the host in a pseudo-header and may split cookies across fields (RFC
-         * 9113 sections 8.3.1 and 8.2.3).
-         */
+        // HTTP/2 has the host in a pseudo-header and may split cookies (RFC 9113 sections 8.3.1 and 8.2.3).
         private @Nullable String header(String name) {
             if (HttpHeader.HOST.is(name)) {
                 return in.getHttpURI().getAuthority();

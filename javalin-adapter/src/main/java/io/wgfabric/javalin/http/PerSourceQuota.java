@@ -16,11 +16,7 @@ final class PerSourceQuota {
         this.perSourceLimit = perSourceLimit;
     }
 
-    /**
-     * Reserves an amount for a source.
-     *
-     * @return false, with nothing reserved, if a limit would be exceeded
-     */
+    /** Reserves an amount for a source address, or returns false if that would exceed a limit. */
     synchronized boolean tryAcquire(String address, int amount) {
         String source = ClientIpNormalizer.normalize(address);
         int sourceUsage = counts.getOrDefault(source, 0);
@@ -32,7 +28,6 @@ final class PerSourceQuota {
         return true;
     }
 
-    /** Releases a previously reserved amount. */
     synchronized void release(String address, int amount) {
         total -= amount;
         counts.computeIfPresent(

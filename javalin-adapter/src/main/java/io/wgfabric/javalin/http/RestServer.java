@@ -29,14 +29,13 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /** The HTTP server of a standalone manager. It supports only TLS 1.3, and negotiates HTTP/2 or HTTP/1.1 with ALPN. */
 public final class RestServer implements AutoCloseable {
-    /** The frontend that starts this server on the address and port in a manager's settings. */
+    /** Starts this HTTP server on the address and port in a manager's settings. */
     public static final ManagerHttpServer FRONTEND = frontend(ConnectionLimits.DEFAULT);
 
     private static final int MAX_THREADS = 64;
     private static final int MIN_THREADS = 4;
     private static final int MAX_STREAMS = 128;
 
-    /** The maximum number of tasks waiting for a thread. */
     private static final int MAX_QUEUE = 4_096;
 
     private final Javalin javalin;
@@ -47,7 +46,7 @@ public final class RestServer implements AutoCloseable {
         this.service = service;
     }
 
-    /** Returns a frontend like {@link #FRONTEND} with the given limits. */
+    /** Returns a starter for this HTTP server that enforces the given connection limits. */
     public static ManagerHttpServer frontend(ConnectionLimits limits) {
         return new ManagerHttpServer() {
             @Override
@@ -61,11 +60,8 @@ public final class RestServer implements AutoCloseable {
                     ReloadableKeyManager keyManager,
                     X509ExtendedTrustManager trustManager,
                     ServerSettings settings) {
-                return start(
-                        service,
-                        TlsContexts.context(keyManager, trustManager),
-                        InetSocketAddress.createUnresolved(settings.bind(), settings.port()),
-                        limits);
+                InetSocketAddress address = InetSocketAddress.createUnresolved(settings.bind(), settings.port());
+                return start(service, TlsContexts.context(keyManager, trustManager), address, limits);
             }
         };
     }

@@ -15,18 +15,13 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
  * Instead, most clients wait in the kernel's accept queue at no cost and are served in arrival order.
  */
 final class ThrottlingConnector extends ServerConnector {
-    /**
-     * The accept backlog, subject to the kernel's own limit. With the Java default of 50, further clients would have to
-     * wait for a retransmission timeout.
-     */
+    /** The accept backlog. With the Java default of 50, further clients would wait for a TCP retransmission. */
     private static final int ACCEPT_QUEUE_SIZE = 4_096;
 
     /** The number of busy threads at which accepting pauses. */
     private static final int BUSY_THREAD_THRESHOLD = 4 * Runtime.getRuntime().availableProcessors();
 
-    /**
-     * The maximum delay before accepting a client, because busy threads may be waiting on slow clients and not on CPU.
-     */
+    /** The maximum delay before accepting a client, because busy threads may be waiting on I/O and not on CPU. */
     static final Duration MAX_ACCEPT_DELAY = Duration.ofMillis(10);
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);

@@ -73,10 +73,7 @@ public final class FabricCluster implements AutoCloseable {
     /** An application that embeds a manager. */
     public interface EmbeddedApp {
         /**
-         * Returns the command line that starts one instance of the application.
-         *
-         * @param self the machine on which the instance runs
-         * @param addresses the addresses of all instances, in order
+         * Returns the command line that starts one instance of the application, given the addresses of all instances.
          */
         List<String> command(LocalMachine self, List<Address> addresses);
     }
@@ -127,19 +124,13 @@ public final class FabricCluster implements AutoCloseable {
             return this;
         }
 
-        /**
-         * Sets the JVM options of the nodes. The default is {@link JvmCommands#FAST_STARTUP}. Not supported for
-         * containers.
-         */
+        /** Sets the nodes' JVM options, by default {@link JvmCommands#FAST_STARTUP}. Not supported for containers. */
         public Builder withJvmOptions(List<String> options) {
             jvmOptions = List.copyOf(options);
             return this;
         }
 
-        /**
-         * Starts the nodes with the given {@code fabric} launcher, using its build and its JVM options. Not supported
-         * for containers.
-         */
+        /** Starts the nodes with the given {@code fabric} launcher script. Not supported for containers. */
         public Builder withLauncher(Path file) {
             launcher = file;
             return this;
@@ -238,11 +229,6 @@ public final class FabricCluster implements AutoCloseable {
         this.network = network;
     }
 
-    /**
-     * Returns a builder for a cluster of the given size.
-     *
-     * @throws IllegalArgumentException if the number of managers or peers is out of range
-     */
     public static Builder of(int managers, int peers) {
         return new Builder(managers, peers);
     }
@@ -252,10 +238,7 @@ public final class FabricCluster implements AutoCloseable {
         return ContainerNetwork.unavailableReason(BuildVersion.text());
     }
 
-    /**
-     * Skips the calling test if Docker or the images are unavailable. With {@code -Dfabric.engine=required}, fails the
-     * test instead.
-     */
+    /** Skips the calling test without Docker or its images. With {@code -Dfabric.engine=required}, fails it instead. */
     public static void assumeDockerAvailable() {
         unavailableReason().ifPresent(ContainerNetwork::skipTest);
     }
@@ -285,12 +268,10 @@ public final class FabricCluster implements AutoCloseable {
         return List.copyOf(nodes);
     }
 
-    /** Returns the nodes whose process is running. */
     public List<FabricNode> runningNodes() {
         return nodes.stream().filter(FabricNode::isRunning).toList();
     }
 
-    /** Returns the first running manager. */
     public FabricNode manager() {
         return managers().stream()
                 .filter(FabricNode::isRunning)
@@ -355,32 +336,21 @@ public final class FabricCluster implements AutoCloseable {
         return peer;
     }
 
-    /**
-     * Adds a peer that joins with the given token and pings a manager from the moment it starts.
-     *
-     * @throws NodeStartupException if the join is rejected; the message includes the peer's output, and the peer is not
-     *     added
-     */
+    /** Adds a peer that pings a manager from its start. A rejected join throws {@link NodeStartupException}. */
     public FabricNode addPeer(JoinToken token) {
         return addPeer(token, List.of(manager()));
     }
 
-    /**
-     * Adds a peer that pings the given nodes from the moment it starts, to measure its {@link FabricNode#joinTimings}.
-     */
+    /** Adds a peer that pings the given nodes from its start, to measure its {@link FabricNode#joinTimings}. */
     public FabricNode addPeer(JoinToken token, List<FabricNode> pingTargets) {
-        return start(
-                createNode(Role.PEER),
-                token,
-                pingTargets.stream().map(FabricNode::v4).toList());
+        FabricNode peer = createNode(Role.PEER);
+        return start(peer, token, pingTargets.stream().map(FabricNode::v4).toList());
     }
 
-    /** Adds {@code count} peers in parallel, using the shared {@link #peerToken}. */
     public List<FabricNode> addPeers(int count) {
         return count == 0 ? List.of() : addPeers(count, peerToken());
     }
 
-    /** Adds {@code count} peers in parallel, using the given token. */
     public List<FabricNode> addPeers(int count, JoinToken token) {
         // Each startup saturates one CPU, so more parallelism would only inflate join times. Docker startups also spend
         // much time waiting.
@@ -426,30 +396,15 @@ public final class FabricCluster implements AutoCloseable {
         return peerToken;
     }
 
-    /**
-     * Creates a join token that is valid for 24 hours.
-     *
-     * @param uses the maximum number of joins, or 0 for unlimited
-     * @param options additional options for {@code fabric token create}
-     */
+    /** Creates a 24-hour join token with extra {@code fabric token create} options. Zero uses means unlimited. */
     public JoinToken createToken(Role role, int uses, String... options) {
+        Object limit = uses == 0 ? "unlimited" : uses;
         List<String> command = ExternalCommands.args(
-                "token",
-                "create",
-                "--role",
-                role.text(),
-                "--ttl",
-                "24h",
-                "--uses",
-                uses == 0 ? "unlimited" : uses,
-                List.of(options));
+                "token", "create", "--role", role.text(), "--ttl", "24h", "--uses", limit, List.of(options));
         return JoinToken.of(runCliJson(command.toArray(String[]::new)));
     }
 
-    /**
-     * Runs a {@code fabric} command on a manager and returns its JSON output. Retries on each manager in turn for 90 s,
-     * because there may be no leader.
-     */
+    /** Runs a {@code fabric} command on a manager and returns its JSON output. Retries on each in turn for 90 s. */
     public JsonNode runCliJson(String... arguments) {
         long start = System.nanoTime();
         for (int attempt = 0; ; attempt++) {
@@ -465,10 +420,7 @@ public final class FabricCluster implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns a REST client with the initial admin's credential. Unlike the CLI, it does not start a process per
-     * request. Not supported for containers.
-     */
+    /** Returns a REST client with the initial admin's credential. Not supported for containers. */
     public synchronized RestClient restClient() {
         if (restClient == null) {
             LocalMachine first = node("m1").local();
@@ -505,7 +457,7 @@ public final class FabricCluster implements AutoCloseable {
                 () -> runCliJson("status").path("leader").path("name").stringValueOpt()));
     }
 
-    /** Returns the WireGuard public keys that the managers have recorded for a node's main and spare interfaces. */
+    /** Returns the public keys that the managers have recorded for a node's two WireGuard interfaces. */
     public Set<String> publicKeys(FabricNode node) {
         return publicKeys(runCliJson("node", "show", node.name()));
     }
@@ -543,11 +495,8 @@ public final class FabricCluster implements AutoCloseable {
         JsonNode status = manager.runCliJson("status");
         boolean ready = status.at("/manager/name").asString("").equals(manager.name())
                 && status.path("voters").size() == managers().size();
-        return ready
-                ? "revision %s, digest %.12s"
-                        .formatted(
-                                status.path("revision"), status.path("digest").asString(""))
-                : "";
+        String digest = status.path("digest").asString("");
+        return ready ? "revision %s, digest %.12s".formatted(status.path("revision"), digest) : "";
     }
 
     /** Waits until every running node can ping every other node, for at most 90 s plus 3 s per node. */

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,6 @@ import tools.jackson.databind.JsonNode;
  * Methods block and are thread-safe, but inject only one fault at a time.
  */
 public final class FabricNode {
-    /** The name of the main WireGuard interface. */
     public static final String INTERFACE = "wgf0";
 
     private static final Pattern READY_PATTERN =
@@ -60,7 +60,6 @@ public final class FabricNode {
         }
     }
 
-    /** Returns the node's name in the cluster. */
     public String name() {
         return name;
     }
@@ -93,12 +92,7 @@ public final class FabricNode {
         return address() + ":" + ServerSettings.DEFAULT_PORT;
     }
 
-    /**
-     * Starts the process as a new node without waiting for it to be ready.
-     *
-     * @param token the join token, or null for a manager that bootstraps the cluster
-     * @param options additional command-line options
-     */
+    /** Starts the process as a new node without waiting. A manager without a token bootstraps the cluster. */
     public void launch(@Nullable JoinToken token, String... options) {
         List<String> arguments = new ArrayList<>(List.of(options));
         if (manager && !arguments.contains("--advertise")) {
@@ -125,10 +119,7 @@ public final class FabricNode {
         return manager ? "server" : "peer";
     }
 
-    /**
-     * Restarts the node from its data directory without waiting, because a manager is not ready until there is a
-     * quorum.
-     */
+    /** Restarts the node from its data directory without waiting for it to be ready. */
     public void relaunch(String... options) {
         machine.start(
                 Map.of(),
@@ -141,20 +132,13 @@ public final class FabricNode {
         awaitReady();
     }
 
-    /**
-     * Waits until the process prints its ready message and the tunnel has addresses.
-     *
-     * @throws NodeStartupException if the process exits or is not ready within three minutes
-     */
+    /** Waits until the node is ready and has tunnel addresses, or throws {@link NodeStartupException}. */
     public void awaitReady() {
         Pattern readyPattern = isEmbedded() ? config.readyPattern : READY_PATTERN;
-        boolean inTime = Await.poll(
-                Await.DEFAULT_TIMEOUT,
-                () -> !isRunning()
-                        || (readyPattern.matcher(machine.output()).find()
-                                && (isEmbedded()
-                                        || !config.hasTunnels()
-                                        || !overlayAddresses().isEmpty())));
+        boolean needsTunnel = !isEmbedded() && config.hasTunnels();
+        BooleanSupplier ready = () -> readyPattern.matcher(machine.output()).find()
+                && (!needsTunnel || !overlayAddresses().isEmpty());
+        boolean inTime = Await.poll(Await.DEFAULT_TIMEOUT, () -> !isRunning() || ready.getAsBoolean());
         OptionalInt status = machine.exitStatus();
         if (!inTime || status.isPresent()) {
             String reason = status.isPresent() ? "exited with status " + status.getAsInt() : "timed out during startup";
@@ -177,11 +161,7 @@ public final class FabricNode {
         return lines.subList(Math.max(0, lines.size() - count), lines.size());
     }
 
-    /**
-     * Runs a {@code fabric} command on the node's machine with the node's credential and returns the output.
-     *
-     * @throws TestClusterException if the command fails
-     */
+    /** Runs a {@code fabric} command on the node's machine and returns its output. Throws if the command fails. */
     public String runCli(Object... arguments) {
         ExternalCommands.Result result = machine.runProgram(ExternalCommands.args(arguments));
         if (!result.ok()) {
@@ -191,10 +171,7 @@ public final class FabricNode {
         return result.out();
     }
 
-    /**
-     * Runs a {@code fabric} command and parses its JSON output, e.g. {@code runCliJson("node", "list")}. A manager
-     * queries itself first.
-     */
+    /** Runs a {@code fabric} command and parses its JSON output, e.g. {@code runCliJson("node", "list")}. */
     public JsonNode runCliJson(String... arguments) {
         return RestClient.parseJson(runCli(List.of(arguments), "-o", "json"));
     }
@@ -250,7 +227,6 @@ public final class FabricNode {
         return allowedIps(peer).contains(peer.v4().toPrefix());
     }
 
-    /** Starts pinging the target continuously. */
     public PingStream startPing(Address target, Duration interval) {
         return new PingStream(machine, target, interval);
     }

@@ -1,5 +1,7 @@
 package io.wgfabric.simulation.cluster;
 
+import static io.wgfabric.simulation.machine.ExternalCommands.args;
+
 import io.wgfabric.cli.FabricMain;
 import io.wgfabric.cli.cds.CdsTraining;
 import io.wgfabric.simulation.machine.Await;
@@ -12,6 +14,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.jar.JarEntry;
@@ -25,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds command lines that start Java programs with the class path of this process. Thread-safe. */
 public final class JvmCommands {
-    /** The system property that holds the path of the {@code fabric} launcher script. */
     public static final String LAUNCHER_PROPERTY = "fabric.launcher";
 
     /** JVM options that minimize the startup time of short-lived processes. */
@@ -50,10 +52,7 @@ public final class JvmCommands {
     /** Matches signature files (JAR File Specification, "Signed JAR File"). */
     private static final Pattern SIGNATURE_FILE = Pattern.compile("META-INF/[^/]*\\.(SF|DSA|RSA|EC)");
 
-    /**
-     * The JARs on the class path of child processes. They come first because CDS does not archive classes listed after
-     * a directory.
-     */
+    /** The JARs for child JVMs. They precede directories, after which class data sharing archives no classes. */
     private static String jarClassPath = String.join(":", JARS);
 
     private static @Nullable Path archive;
@@ -65,30 +64,19 @@ public final class JvmCommands {
         return forMainClass(FAST_STARTUP, mainClass, arguments);
     }
 
-    /** Returns a command that runs a main class with the given JVM options. */
     public static synchronized List<String> forMainClass(
             List<String> options, Class<?> mainClass, Object... arguments) {
-        List<String> cdsOptions = archive == null
-                ? List.of()
-                : List.of(
-                        "-XX:SharedArchiveFile=" + archive,
-                        "-XX:+UnlockDiagnosticVMOptions",
-                        "-XX:ArchiveRelocationMode=0");
-        List<String> logOptions = List.of("-Xlog:disable", "-Xlog:all=error,cds*=off:stderr");
-        return ExternalCommands.args(
-                JAVA,
-                cdsOptions,
-                logOptions,
-                options,
-                "-cp",
-                jarClassPath + ":" + DIRECTORIES,
-                mainClass.getName(),
-                ExternalCommands.args(arguments));
+        List<String> command = new ArrayList<>(List.of(JAVA.toString()));
+        if (archive != null) {
+            command.add("-XX:SharedArchiveFile=" + archive);
+            command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:ArchiveRelocationMode=0"));
+        }
+        command.addAll(List.of("-Xlog:disable", "-Xlog:all=error,cds*=off:stderr"));
+        return args(command, options, "-cp", jarClassPath + ":" + DIRECTORIES, mainClass.getName(), args(arguments));
     }
 
     /**
-     * Returns the command line that starts the {@code fabric} CLI with the given JVM options. It uses the launcher
-     * script if that started this process, and the main class otherwise.
+     * Returns a command that starts the {@code fabric} CLI, through the launcher script if that started this process.
      */
     public static List<String> fabric(List<String> options) {
         String launcher = System.getProperty(LAUNCHER_PROPERTY);
@@ -105,9 +93,8 @@ public final class JvmCommands {
     }
 
     /**
-     * Creates a class data sharing (CDS) archive like the launcher's, so that test processes start as fast as
-     * production ones. Creation takes about ten seconds, so the archive is cached in {@code target} until a JAR
-     * changes.
+     * Creates a class data sharing (CDS) archive, so that test processes start as fast as production ones. This takes
+     * about ten seconds, so it is cached in {@code target} until a JAR changes.
      */
     public static synchronized void ensureCdsArchive() {
         if (archive != null) {
@@ -130,10 +117,7 @@ public final class JvmCommands {
         return file.toFile().lastModified() < other.toFile().lastModified();
     }
 
-    /**
-     * Returns an unsigned copy of a signed JAR, or the JAR itself if it is unsigned. The launcher does the same,
-     * because the JVM verifies signatures at every start and does not archive signed classes.
-     */
+    /** Returns a JAR without its signature, which the JVM would verify at every start and exclude from CDS. */
     private static Path stripSignature(Path jar, Path directory) {
         Path copy = directory.resolve(jar.getFileName());
         try (JarFile source = new JarFile(jar.toFile(), false)) {
@@ -177,15 +161,9 @@ public final class JvmCommands {
         Path classList = directory.resolve("classes.list");
         Path tempFile = directory.resolve("classes.jsa");
         try {
-            runChecked(forMainClass(
-                    ExternalCommands.args(FAST_STARTUP, "-XX:DumpLoadedClassList=" + classList), CdsTraining.class));
-            runChecked(ExternalCommands.args(
-                    JAVA,
-                    "-Xshare:dump",
-                    "-XX:SharedClassListFile=" + classList,
-                    "-XX:SharedArchiveFile=" + tempFile,
-                    "-cp",
-                    jarClassPath));
+            runChecked(forMainClass(args(FAST_STARTUP, "-XX:DumpLoadedClassList=" + classList), CdsTraining.class));
+            List<String> files = List.of("-XX:SharedClassListFile=" + classList, "-XX:SharedArchiveFile=" + tempFile);
+            runChecked(args(JAVA, "-Xshare:dump", files, "-cp", jarClassPath));
             Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new TestClusterException("cannot save the CDS archive: " + e.getMessage(), e);

@@ -73,10 +73,7 @@ public record MeshReachability(
         return unreachable.isEmpty();
     }
 
-    /**
-     * Returns whether {@code from} can ping {@code to} over both IPv4 and IPv6. Returns false if either lacks an
-     * address.
-     */
+    /** Returns whether one node can ping another over both IPv4 and IPv6. */
     public boolean reaches(String from, String to) {
         List<Address> targets = nodes.getOrDefault(to, List.of());
         Set<Address> failedTargets = unreachable.getOrDefault(from, Set.of());
@@ -92,11 +89,7 @@ public record MeshReachability(
                 && nodes.values().stream().flatMap(List::stream).distinct().count() == 2L * nodes.size();
     }
 
-    /**
-     * Returns this result if all pairs are reachable.
-     *
-     * @throws TestClusterException if any pair is unreachable; the message lists the addresses
-     */
+    /** Returns this result if every node reaches every other, and otherwise throws {@link TestClusterException}. */
     public MeshReachability requireComplete() {
         if (!isComplete()) {
             throw new TestClusterException(toString());

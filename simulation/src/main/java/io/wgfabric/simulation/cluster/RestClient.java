@@ -26,24 +26,14 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Sends REST requests to the managers from a machine on the test network. Thread-safe. Calls block for up to the
- * request timeout.
- */
+/** Sends blocking REST requests to the managers from a machine on the test network. Thread-safe. */
 public final class RestClient {
     private static final Duration TIMEOUT = Duration.ofMillis(2_500);
 
     /** The extra time allowed for the {@link RestProxy} process to report a result before a request times out. */
     private static final long GRACE_MILLIS = 5_000;
 
-    /**
-     * A request to one manager.
-     *
-     * @param manager the manager's {@code HOST:PORT}
-     * @param key the idempotency key
-     * @param body the JSON body, or null for none
-     * @param operator whether to send the operator credential
-     */
+    /** A REST request for the proxy to send to one manager, with an idempotency key and optionally as an operator. */
     record Request(
             long id,
             String manager,
@@ -54,7 +44,6 @@ public final class RestClient {
             boolean operator,
             long timeoutMillis) {}
 
-    /** How a request completed. */
     public enum Completion {
         /** A response was received. */
         ANSWERED,
@@ -64,11 +53,7 @@ public final class RestClient {
         NO_ANSWER
     }
 
-    /**
-     * The result of a request.
-     *
-     * @param status the HTTP status, or 0 if no response was received
-     */
+    /** The result of a REST request. The status is 0 if no response was received. */
     public record Response(long id, Completion end, int status, String body) {}
 
     private final LocalMachine machine;
@@ -101,33 +86,22 @@ public final class RestClient {
         }
     }
 
-    /**
-     * Sends one request to one manager, without retries. All requests except joins use the admin credential.
-     *
-     * @param idempotencyKey the idempotency key
-     * @param body any JSON value, or null for none
-     */
+    /** Sends one JSON request to one manager, without retries. All requests except joins use the admin credential. */
     public Response send(FabricNode manager, String method, String path, String idempotencyKey, @Nullable Object body) {
         long id = requestIds.incrementAndGet();
         String json = body == null ? null : Json.mapper().writeValueAsString(body);
         CompletableFuture<Response> future = new CompletableFuture<>();
         pending.put(id, future);
-        out.println(Json.mapper()
-                .writeValueAsString(new Request(
-                        id,
-                        manager.apiAddress(),
-                        method,
-                        path,
-                        idempotencyKey,
-                        json,
-                        !path.equals("/v1/join"),
-                        TIMEOUT.toMillis())));
+        boolean asOperator = !path.equals("/v1/join");
+        Request request = new Request(
+                id, manager.apiAddress(), method, path, idempotencyKey, json, asOperator, TIMEOUT.toMillis());
+        out.println(Json.mapper().writeValueAsString(request));
         if (out.checkError()) {
             throw new TestClusterException("REST proxy on " + machine + " has exited");
         }
         Response timeoutResponse = new Response(id, Completion.NO_ANSWER, 0, "timed out waiting for the REST proxy");
-        Response response = future.completeOnTimeout(
-                        timeoutResponse, TIMEOUT.toMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS)
+        long waitMillis = TIMEOUT.toMillis() + GRACE_MILLIS;
+        Response response = future.completeOnTimeout(timeoutResponse, waitMillis, TimeUnit.MILLISECONDS)
                 .join();
         pending.remove(id);
         return response;
@@ -142,9 +116,7 @@ public final class RestClient {
                 .map(response -> parseJson(response.body()));
     }
 
-    /**
-     * Sends a GET request to each manager in turn and returns the first successful body, or a missing node if all fail.
-     */
+    /** Sends a GET request to each manager in turn, and returns the first successful body or else a missing node. */
     public JsonNode get(String path) {
         return managers.get().stream()
                 .flatMap(manager -> get(manager, path).stream())
@@ -152,11 +124,7 @@ public final class RestClient {
                 .orElse(Json.mapper().missingNode());
     }
 
-    /**
-     * Retries a request on each manager in turn, with one idempotency key, until there is a definite response.
-     *
-     * @throws TestClusterException if the request is rejected or times out after three minutes
-     */
+    /** Retries a request on each manager in turn until it gets a definite response. Throws if that is a rejection. */
     public JsonNode sendWithRetry(String method, String path, @Nullable Object body) {
         String idempotencyKey = UUID.randomUUID().toString();
         // A 404 may come from a stale read, and a 409 for a quorum at risk is temporary.

@@ -54,11 +54,7 @@ final class RestProxy {
                 InstantSource.system()));
     }
 
-    /**
-     * Runs the proxy.
-     *
-     * @param args the path of the operator credential file
-     */
+    /** Runs the proxy with the operator credential file that is given as the only argument. */
     public static void main(String[] args) throws IOException {
         PrintStream out = new PrintStream(System.out, false, StandardCharsets.UTF_8);
         RestProxy proxy = new RestProxy(OperatorFile.read(Path.of(args[0])), out);
@@ -84,14 +80,13 @@ final class RestProxy {
     }
 
     private void send(Request request) {
-        HttpRequest.Builder builder = HttpRequest.newBuilder(
-                        URI.create("https://" + request.manager() + request.path()))
+        URI uri = URI.create("https://" + request.manager() + request.path());
+        String body = request.body();
+        HttpRequest.Builder builder = HttpRequest.newBuilder(uri)
                 .timeout(Duration.ofMillis(request.timeoutMillis()))
                 .header("Idempotency-Key", request.key())
                 .header("Content-Type", "application/json")
-                .method(
-                        request.method(),
-                        request.body() == null ? BodyPublishers.noBody() : BodyPublishers.ofString(request.body()));
+                .method(request.method(), body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(body));
         if (request.operator()) {
             builder.header("Authorization", "Bearer " + operator.credential());
         }

@@ -1,7 +1,4 @@
-/**
- * Runs a cluster of real processes under the control of a test. The entry point is
- * {@link io.wgfabric.simulation.cluster.FabricCluster}.
- */
+/** Runs a cluster of real processes in a test. Start with {@link io.wgfabric.simulation.cluster.FabricCluster}. */
 @NullMarked
 package io.wgfabric.simulation.cluster;
 

@@ -35,12 +35,7 @@ public final class ContainerNetwork extends TestNetwork {
         closeOnShutdown();
     }
 
-    /**
-     * Creates a network that uses the images with the given tag.
-     *
-     * @param progress receives messages about cleanup and privilege fallback
-     * @throws TestClusterException if Docker is unavailable or an image is missing
-     */
+    /** Creates a container network for the images with the given tag. Throws if Docker or an image is missing. */
     public static TestNetwork open(
             String tag, ContainerPrivilege privilege, Path logDirectory, Consumer<String> progress) {
         unavailableReason(tag).ifPresent(reason -> {

@@ -6,16 +6,10 @@ import java.util.Locale;
 public enum ContainerPrivilege {
     /** Uses {@link #PRIVILEGED} if Docker allows it; otherwise reports a fallback to {@link #NET_ADMIN}. */
     AUTO,
-    /** Runs a fully privileged container. */
     PRIVILEGED,
     /** Grants the NET_ADMIN capability and {@code /dev/net/tun}, which is all that a node needs. */
     NET_ADMIN;
 
-    /**
-     * Parses {@code auto}, {@code privileged} or {@code net-admin}.
-     *
-     * @throws IllegalArgumentException for any other value, with a message suitable for users
-     */
     public static ContainerPrivilege parse(String text) {
         for (ContainerPrivilege privilege : values()) {
             if (privilege.toString().equals(text)) {

@@ -27,10 +27,7 @@ final class DockerEngine {
 
     private static final Logger LOG = Logger.getLogger(DockerEngine.class.getName());
 
-    /**
-     * The silenced Testcontainers loggers, held strongly so that their levels stay set. java.util.logging loses the
-     * level of a garbage-collected logger.
-     */
+    /** Strong references to the silenced loggers, because a garbage-collected logger loses its level. */
     private static final List<Logger> SILENCED_LOGGERS =
             List.of(Logger.getLogger("org.testcontainers"), Logger.getLogger("tc"));
 
@@ -40,11 +37,6 @@ final class DockerEngine {
 
     private DockerEngine() {}
 
-    /**
-     * Returns the shared Docker client.
-     *
-     * @throws IllegalStateException if Docker is unavailable
-     */
     static DockerClient client() {
         return DockerClientFactory.instance().client();
     }
@@ -115,11 +107,7 @@ final class DockerEngine {
         }
     }
 
-    /**
-     * Removes the containers and networks left behind by killed processes.
-     *
-     * @return the number of containers removed
-     */
+    /** Removes the containers and networks left behind by killed processes, and returns the number of containers. */
     static int removeAbandoned() {
         int removed = 0;
         for (Container container : client().listContainersCmd()
@@ -139,17 +127,12 @@ final class DockerEngine {
         return removed;
     }
 
-    /**
-     * Removes a network on a best-effort basis. Docker can report an empty network as in use until it restarts, which
-     * only keeps the subnet allocated.
-     */
+    // Best effort: Docker can report an empty network as in use until it restarts.
     private static void tryRemoveNetwork(Network network) {
         try {
             client().removeNetworkCmd(network.getId()).exec();
         } catch (DockerException e) {
-            LOG.log(Level.WARNING, "Cannot remove abandoned Docker network {0}: {1}", new Object[] {
-                network.getName(), e.getMessage()
-            });
+            LOG.warning("Cannot remove abandoned Docker network " + network.getName() + ": " + e.getMessage());
         }
     }
 
@@ -164,7 +147,6 @@ final class DockerEngine {
         containers(cluster).forEach(container -> remove(container.getId()));
     }
 
-    /** Returns the names of a cluster's containers and networks. */
     static List<String> resourceNames(String cluster) {
         List<String> names = new ArrayList<>();
         containers(cluster).forEach(container -> names.addAll(List.of(container.getNames())));
@@ -176,7 +158,6 @@ final class DockerEngine {
         return names;
     }
 
-    /** Removes a container and its volumes, if it still exists. */
     static void remove(String container) {
         try {
             client().removeContainerCmd(container)

@@ -1,5 +1,7 @@
 package io.wgfabric.simulation.containers;
 
+import static io.wgfabric.simulation.containers.DockerEngine.client;
+
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.exception.DockerException;
@@ -31,17 +33,11 @@ import org.testcontainers.containers.startupcheck.StartupCheckStrategy;
 import org.testcontainers.images.builder.Transferable;
 import org.testcontainers.utility.DockerImageName;
 
-/**
- * A test machine backed by a Docker container. Killing the image's main process also terminates all other processes in
- * the container.
- */
+/** A test machine backed by a Docker container. Killing its main process also ends all its other processes. */
 final class DockerTestMachine extends TestMachine {
-    /** Docker's default CPU shares for a container. */
     private static final int CPU_SHARES = 1024;
 
-    /**
-     * The relative CPU weight of a manager. It approximates a dedicated machine when a hundred nodes share this host.
-     */
+    /** The relative CPU weight of a manager, which approximates a dedicated machine on a crowded host. */
     private static final int MANAGER_WEIGHT = 16;
 
     private static final int MAX_PAUSE_ATTEMPTS = 10;
@@ -61,7 +57,6 @@ final class DockerTestMachine extends TestMachine {
             "net.ipv4.ip_forward", "1",
             "net.ipv6.conf.all.forwarding", "1");
 
-    /** Held while a command runs in the persistent shell. */
     private final ReentrantLock shellLock = new ReentrantLock();
 
     private final GenericContainer<?> container;
@@ -122,7 +117,7 @@ final class DockerTestMachine extends TestMachine {
     public void start(Map<String, String> environment, List<String> arguments) {
         if (container.getContainerId() != null) {
             outputOffset = container.getLogs().length();
-            DockerEngine.client().startContainerCmd(container.getContainerId()).exec();
+            client().startContainerCmd(container.getContainerId()).exec();
             return;
         }
         String token = environment.get("FABRIC_TOKEN");
@@ -178,7 +173,7 @@ final class DockerTestMachine extends TestMachine {
         try {
             PersistentShell current = shell;
             if (current == null || !current.isOpen()) {
-                current = PersistentShell.open(DockerEngine.client(), container.getContainerId());
+                current = PersistentShell.open(client(), container.getContainerId());
                 shell = current;
             }
             return current.run(command).get(COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -214,32 +209,24 @@ final class DockerTestMachine extends TestMachine {
                 "'" + command.get(0) + "' on " + this + " timed out after " + COMMAND_TIMEOUT.toSeconds() + " s");
     }
 
-    /**
-     * Runs a command in the container and waits for it to exit.
-     *
-     * @throws TestClusterException if the container is not running or the command times out
-     */
     private ExternalCommands.Result exec(String user, List<String> command) {
         ToStringConsumer out = new ToStringConsumer();
         ToStringConsumer err = new ToStringConsumer();
         try (FrameConsumerResultCallback frames = new FrameConsumerResultCallback()) {
             frames.addConsumer(OutputFrame.OutputType.STDOUT, out);
             frames.addConsumer(OutputFrame.OutputType.STDERR, err);
-            String execId = DockerEngine.client()
-                    .execCreateCmd(container.getContainerId())
+            String execId = client().execCreateCmd(container.getContainerId())
                     .withAttachStdout(true)
                     .withAttachStderr(true)
                     .withUser(user)
                     .withCmd(command.toArray(String[]::new))
                     .exec()
                     .getId();
-            if (!DockerEngine.client()
-                    .execStartCmd(execId)
-                    .exec(frames)
-                    .awaitCompletion(COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+            var execution = client().execStartCmd(execId).exec(frames);
+            if (!execution.awaitCompletion(COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 throw timeoutException(command);
             }
-            Long status = DockerEngine.client().inspectExecCmd(execId).exec().getExitCodeLong();
+            Long status = client().inspectExecCmd(execId).exec().getExitCodeLong();
             return new ExternalCommands.Result(
                     status == null ? -1 : status.intValue(), out.toUtf8String(), err.toUtf8String());
         } catch (DockerException | IOException e) {
@@ -250,15 +237,12 @@ final class DockerTestMachine extends TestMachine {
         }
     }
 
-    /** Freezes the container's processes to simulate a hang. Connections stay open. */
     @Override
     public void pause() {
         closeShell();
         for (int attemptsLeft = MAX_PAUSE_ATTEMPTS; attemptsLeft > 0; attemptsLeft--) {
             try {
-                DockerEngine.client()
-                        .pauseContainerCmd(container.getContainerId())
-                        .exec();
+                client().pauseContainerCmd(container.getContainerId()).exec();
                 return;
             } catch (InternalServerErrorException e) {
                 // Docker gives up after a third of a second, but the kernel can take longer on a busy host.
@@ -271,13 +255,13 @@ final class DockerTestMachine extends TestMachine {
 
     @Override
     public void unpause() {
-        DockerEngine.client().unpauseContainerCmd(container.getContainerId()).exec();
+        client().unpauseContainerCmd(container.getContainerId()).exec();
     }
 
     @Override
     public void kill() {
         closeShell();
-        DockerEngine.client().killContainerCmd(container.getContainerId()).exec();
+        client().killContainerCmd(container.getContainerId()).exec();
         awaitExit();
     }
 
@@ -293,8 +277,7 @@ final class DockerTestMachine extends TestMachine {
 
     @Override
     public void setCpuWeight(int weight) {
-        DockerEngine.client()
-                .updateContainerCmd(container.getContainerId())
+        client().updateContainerCmd(container.getContainerId())
                 .withCpuShares(weight * CPU_SHARES)
                 .exec();
     }

@@ -38,11 +38,6 @@ final class PersistentShell extends ResultCallback.Adapter<Frame> {
         this.input = input;
     }
 
-    /**
-     * Opens a shell in the given container.
-     *
-     * @throws com.github.dockerjava.api.exception.DockerException if the container is not running
-     */
     static PersistentShell open(DockerClient client, String container) throws IOException {
         String execId = client.execCreateCmd(container)
                 .withAttachStdin(true)
@@ -131,8 +126,7 @@ final class PersistentShell extends ResultCallback.Adapter<Frame> {
     }
 
     /**
-     * Closes the shell's input. Also called when the shell exits. A running command is not terminated, and its result
-     * is lost.
+     * Closes the shell's input; also called when the shell exits. A running command continues, but its result is lost.
      */
     @Override
     public void close() throws IOException {

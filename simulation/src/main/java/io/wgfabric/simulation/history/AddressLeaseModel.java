@@ -1,40 +1,29 @@
 package io.wgfabric.simulation.history;
 
+import static io.wgfabric.simulation.history.SequentialModel.matches;
+
 import org.jspecify.annotations.Nullable;
 
-/**
- * A sequential model of an address lease. At most one node holds the address, and a released address stays in
- * cool-down.
- */
+/** A sequential model of an IP address that at most one node holds, and that is not reused once released. */
 public final class AddressLeaseModel
         implements SequentialModel<AddressLeaseModel.Lease, AddressLeaseModel.Request, AddressLeaseModel.Response> {
 
-    /**
-     * The state of the lease.
-     *
-     * @param holder the node that holds the address, or null if none does
-     */
+    /** Which node holds an address, if any, and whether it was released and cannot be reused yet. */
     public record Lease(@Nullable String holder, boolean coolingDown) {}
 
-    /** An operation on the lease. */
     public sealed interface Request {}
 
-    /** Acquires the address. It is idempotent for the current holder. */
+    /** Acquires the IP address for a node. Idempotent for the current holder. */
     public record Acquire(String holder) implements Request {}
 
     public record Release(String holder) implements Request {}
 
     public record Read() implements Request {}
 
-    /** The response to a lease operation. */
     public sealed interface Response {}
 
     public record Ok() implements Response {}
 
-    /**
-     * The response to a rejected lease operation. The address is held by another node, is in cool-down, or was released
-     * by a node that does not hold it.
-     */
     public record Rejection() implements Response {}
 
     public record CurrentHolder(@Nullable String holder) implements Response {}
@@ -60,9 +49,5 @@ public final class AddressLeaseModel
                     : null;
         }
         return matches(output, new CurrentHolder(lease.holder())) ? lease : null;
-    }
-
-    private static boolean matches(@Nullable Response actual, Response expected) {
-        return actual == null || actual.equals(expected);
     }
 }

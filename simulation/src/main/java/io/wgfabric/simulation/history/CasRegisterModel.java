@@ -1,12 +1,12 @@
 package io.wgfabric.simulation.history;
 
-import java.util.Objects;
+import static io.wgfabric.simulation.history.SequentialModel.matches;
+
 import org.jspecify.annotations.Nullable;
 
 /** A sequential model of a register that supports read, write and compare-and-set. */
 final class CasRegisterModel implements SequentialModel<Long, CasRegisterModel.Request, CasRegisterModel.Response> {
 
-    /** An operation on the register. */
     public sealed interface Request {}
 
     public record Read() implements Request {}
@@ -16,16 +16,10 @@ final class CasRegisterModel implements SequentialModel<Long, CasRegisterModel.R
     /** Writes {@code value} if the register holds {@code expected}. */
     public record CompareAndSet(long expected, long value) implements Request {}
 
-    /** The response to a register operation. */
     public sealed interface Response {}
 
     public record ReadResult(long value) implements Response {}
 
-    /**
-     * The response to a write or compare-and-set.
-     *
-     * @param succeeded false if a compare-and-set found a different value
-     */
     public record WriteResult(boolean succeeded) implements Response {}
 
     @Override
@@ -44,9 +38,5 @@ final class CasRegisterModel implements SequentialModel<Long, CasRegisterModel.R
             return matches(output, new WriteResult(succeeded)) ? next : null;
         }
         return matches(output, new ReadResult(state)) ? state : null;
-    }
-
-    private static boolean matches(@Nullable Response actual, Response expected) {
-        return actual == null || Objects.equals(actual, expected);
     }
 }

@@ -1,5 +1,7 @@
 package io.wgfabric.simulation.history;
 
+import static io.wgfabric.simulation.history.SequentialModel.matches;
+
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -11,19 +13,13 @@ import org.jspecify.annotations.Nullable;
 public final class JoinTokenModel
         implements SequentialModel<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response> {
 
-    /**
-     * The state of the token.
-     *
-     * @param maxUses the maximum number of joins, or 0 before the token is created
-     * @param responses the response for each request ID
-     */
+    /** The state of a join token, with the response for each request ID. Before creation, {@code maxUses} is 0. */
     public record TokenState(int maxUses, int used, boolean revoked, SortedMap<String, Response> responses) {
         boolean exists() {
             return maxUses > 0;
         }
     }
 
-    /** An operation on the token. */
     public sealed interface Request {}
 
     public record Create(int maxUses) implements Request {}
@@ -34,10 +30,8 @@ public final class JoinTokenModel
 
     public record Read() implements Request {}
 
-    /** The response to a token operation. */
     public sealed interface Response {}
 
-    /** The operation succeeded. */
     public record Ok() implements Response {}
 
     public record TokenExhausted() implements Response {}
@@ -49,7 +43,6 @@ public final class JoinTokenModel
     /** The token was valid, but the join was rejected for another reason. No use was consumed. */
     public record OtherRejection() implements Response {}
 
-    /** The response to {@link Read}. */
     public record ReadResult(int used, boolean revoked) implements Response {}
 
     @Override
@@ -100,9 +93,5 @@ public final class JoinTokenModel
             return new TokenRevoked();
         }
         return token.used() < token.maxUses() ? new Ok() : new TokenExhausted();
-    }
-
-    private static boolean matches(@Nullable Response actual, Response expected) {
-        return actual == null || actual.equals(expected);
     }
 }

@@ -87,20 +87,14 @@ public final class LinearizabilityChecker<S, I, O> {
         head = buildEventList();
     }
 
-    /**
-     * Checks a complete history.
-     *
-     * @param budget the maximum number of model steps
-     */
+    /** Checks whether a history is linearizable, in at most {@code budget} model steps. */
     public static <S, I, O> LinearizabilityResult<I, O> check(
             SequentialModel<S, I, O> model, List<? extends Operation<I, O>> history, long budget) {
         return new LinearizabilityChecker<>(model, List.copyOf(history)).search(budget);
     }
 
     /**
-     * Checks the subhistory of each key independently, which makes long histories tractable.
-     *
-     * @param budget the maximum number of model steps per key
+     * Checks the operations on each key separately, with a step budget per key, which makes long histories tractable.
      */
     public static <S, I, O, K> Map<K, LinearizabilityResult<I, O>> checkPerKey(
             SequentialModel<S, I, O> model,
@@ -115,10 +109,7 @@ public final class LinearizabilityChecker<S, I, O> {
 
     private record TimedEvent(long time, Event event) {}
 
-    /**
-     * Links the events in time order. Invocations sort before returns with the same timestamp, so those operations
-     * count as concurrent.
-     */
+    /** Links the events in time order. At equal times invocations come first, so such operations are concurrent. */
     private Event buildEventList() {
         List<TimedEvent> events = new ArrayList<>();
         for (int i = 0; i < operations.size(); i++) {
@@ -201,10 +192,7 @@ public final class LinearizabilityChecker<S, I, O> {
         }
     }
 
-    /**
-     * Puts an operation's invocation and return events back into the event list, undoing {@link #lift}. They are
-     * relinked in the opposite order.
-     */
+    /** Puts an operation's invocation and return events back into the event list, in the opposite order of removal. */
     private static void unlift(Event invocation) {
         if (invocation.returnEvent != null) {
             invocation.returnEvent.relink();

@@ -6,7 +6,6 @@ import org.jspecify.annotations.Nullable;
 public final class NodeLifecycleModel
         implements SequentialModel<NodeLifecycleModel.State, NodeLifecycleModel.Request, NodeLifecycleModel.Response> {
 
-    /** The lifecycle state of a node. */
     public enum State {
         ABSENT,
         ACTIVE,
@@ -14,7 +13,6 @@ public final class NodeLifecycleModel
         REMOVED
     }
 
-    /** An operation on a node. */
     public enum Request {
         JOIN,
         QUARANTINE,
@@ -23,7 +21,6 @@ public final class NodeLifecycleModel
         READ
     }
 
-    /** The response to a node operation. */
     public enum Response {
         OK,
         WRONG_STATE,

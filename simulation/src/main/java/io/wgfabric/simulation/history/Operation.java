@@ -33,7 +33,6 @@ public record Operation<I, O>(
         return new Operation<>(process, invoked, returned, input, output);
     }
 
-    /** Creates an operation that never returned. */
     public static <I, O> Operation<I, O> indeterminate(String process, long invoked, I input) {
         return new Operation<>(process, invoked, NEVER, input, null);
     }

@@ -18,10 +18,6 @@ public final class OperationHistory<I, O> {
         return List.copyOf(operations);
     }
 
-    public synchronized int size() {
-        return operations.size();
-    }
-
     /**
      * Groups the operations by key. Independent keys can be checked separately, because a history is linearizable if
      * and only if each object's subhistory is (Herlihy and Wing 1990, theorem 1).

@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
  * The sequential specification of an object, against which a concurrent history is checked.
  *
  * @param <S> the state type, which must be immutable and implement {@code equals} and {@code hashCode}
- * @param <I> the request type
- * @param <O> the response type
  */
 public interface SequentialModel<S, I, O> {
 
@@ -20,4 +18,9 @@ public interface SequentialModel<S, I, O> {
      * @return the next state, or null if the response is not possible in this state
      */
     @Nullable S step(S state, I input, @Nullable O output);
+
+    /** Returns whether an observed response is the expected one, or is unknown and so might be. */
+    static boolean matches(@Nullable Object observed, Object expected) {
+        return observed == null || observed.equals(expected);
+    }
 }

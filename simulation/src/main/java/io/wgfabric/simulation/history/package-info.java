@@ -1,6 +1,4 @@
-/**
- * A linearizability checker for histories of concurrent operations, and the sequential models that it checks against.
- */
+/** A linearizability checker for histories of concurrent operations, and its sequential models. */
 @NullMarked
 package io.wgfabric.simulation.history;
 

@@ -16,7 +16,6 @@ import picocli.CommandLine.Spec;
         footer = {"  fabric lab", "  fabric lab --managers 3 --peers 5", "  fabric lab --engine docker"})
 public final class LabCommand implements Callable<Integer> {
 
-    /** The values of {@code --engine}. */
     enum Engine {
         netns,
         docker
@@ -51,10 +50,7 @@ public final class LabCommand implements Callable<Integer> {
     @Option(names = "--keep", description = "Keep the cluster running after the checks, until you press Ctrl-C.")
     private boolean keep;
 
-    /**
-     * Returns whether Testcontainers is on the class path. Binary distributions omit it because the images are built
-     * from source.
-     */
+    /** Returns whether Testcontainers is on the class path, from which binary distributions omit it. */
     private static boolean hasTestcontainers() {
         return LabCommand.class.getClassLoader().getResource("org/testcontainers/DockerClientFactory.class") != null;
     }
@@ -62,9 +58,8 @@ public final class LabCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (engine == Engine.docker && !hasTestcontainers()) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "--engine docker requires images built from source; run it from a source checkout");
+            String message = "--engine docker requires images built from source; run it from a source checkout";
+            throw new ParameterException(spec.commandLine(), message);
         }
         LabOptions options;
         try {

@@ -70,18 +70,12 @@ final class LabConsole {
             return;
         }
         char spinner = SPINNER.charAt(frame++ % SPINNER.length());
-        String text = String.format(
-                Locale.ROOT,
-                "  %c      %s  %.1f s  %s",
-                spinner,
-                title,
-                Durations.since(stepStartNanos).toMillis() / 1000.0,
-                activity);
+        double seconds = Durations.since(stepStartNanos).toMillis() / 1000.0;
+        String text = String.format(Locale.ROOT, "  %c      %s  %.1f s  %s", spinner, title, seconds, activity);
         out.print(ERASE_LINE + text.substring(0, Math.min(STATUS_LINE_WIDTH, text.length())));
         out.flush();
     }
 
-    /** Starts a step with the given title. */
     synchronized void beginStep(String step) {
         title = step;
         activity = "";
@@ -96,18 +90,12 @@ final class LabConsole {
         activity = text;
     }
 
-    /** Ends the current step and prints its result. */
     synchronized void endStep(StepStatus status, Duration elapsed, String detail) {
         String step = title == null ? "" : title;
         title = null;
-        print(String.format(
-                        Locale.ROOT,
-                        "  %s %-38s %9s  %s",
-                        formatStatus(status),
-                        step,
-                        Durations.format(elapsed),
-                        detail)
-                .stripTrailing());
+        String line = String.format(
+                Locale.ROOT, "  %s %-38s %9s  %s", formatStatus(status), step, Durations.format(elapsed), detail);
+        println(line.stripTrailing());
     }
 
     private String formatStatus(StepStatus status) {
@@ -115,23 +103,13 @@ final class LabConsole {
         return color ? status.color + padded + "\u001b[0m" : padded;
     }
 
-    /** Prints a line, either between steps or during one. */
     synchronized void println(String text) {
-        print(text);
-    }
-
-    private void print(String text) {
-        if (muted) {
-            return;
+        if (!muted) {
+            printUnmuted(text);
         }
-        out.println((interactive ? ERASE_LINE : "") + text);
-        out.flush();
     }
 
-    /**
-     * Suppresses all output except {@link #printUnmuted}. Used when the lab is torn down while its processes are still
-     * running.
-     */
+    /** Suppresses all output except {@link #printUnmuted}, for use while the demo cluster is torn down. */
     synchronized void mute() {
         muted = true;
     }

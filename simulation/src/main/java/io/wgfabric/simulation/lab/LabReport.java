@@ -2,6 +2,7 @@ package io.wgfabric.simulation.lab;
 
 import io.wgfabric.api.net.Address;
 import io.wgfabric.cli.output.TextTable;
+import io.wgfabric.simulation.lab.LabConsole.StepStatus;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.TestClusterException;
 import java.time.Duration;
@@ -13,11 +14,6 @@ import java.util.function.Supplier;
 /** Collects the results of the checks on the local demo cluster and prints the summary. Thread-safe. */
 final class LabReport {
 
-    /**
-     * The result of one check.
-     *
-     * @param details the measured value or other details
-     */
     record Check(String name, boolean passed, String details) {}
 
     /** One row of the node table in the summary. */
@@ -33,32 +29,23 @@ final class LabReport {
 
     private final List<Check> checks = new ArrayList<>();
 
-    /**
-     * Records a check and returns its details. A failed check does not abort the lab, because later steps may explain
-     * it.
-     */
+    /** Records the result of a demo check and returns its details. A failed check does not abort the demo. */
     synchronized String check(String name, boolean passed, String details) {
         checks.add(new Check(name, passed, details));
         return details;
     }
 
-    /**
-     * Runs a step and prints its duration and the text that it returns.
-     *
-     * @throws TestClusterException if the step throws it, in which case the lab cannot continue
-     */
+    /** Runs one step of the demo, and prints its duration and the text that it returns. */
     void runStep(LabConsole console, String title, Supplier<String> action) {
         long failuresBefore = failureCount();
         long start = System.nanoTime();
         console.beginStep(title);
         try {
             String detail = action.get();
-            console.endStep(
-                    failureCount() == failuresBefore ? LabConsole.StepStatus.OK : LabConsole.StepStatus.FAILED,
-                    Durations.since(start),
-                    detail);
+            StepStatus status = failureCount() == failuresBefore ? StepStatus.OK : StepStatus.FAILED;
+            console.endStep(status, Durations.since(start), detail);
         } catch (TestClusterException e) {
-            console.endStep(LabConsole.StepStatus.FAILED, Durations.since(start), check(title, false, e.message()));
+            console.endStep(StepStatus.FAILED, Durations.since(start), check(title, false, e.message()));
             throw e;
         }
     }
@@ -71,14 +58,12 @@ final class LabReport {
         return checks.stream().filter(check -> !check.passed()).count();
     }
 
-    /** Formats the checks as a table. */
     List<String> formatChecks() {
         TextTable table = new TextTable("CHECK", "RESULT", "DETAILS");
         checks().forEach(check -> table.row(check.name(), check.passed() ? "ok" : "FAILED", check.details()));
         return table.toString().lines().toList();
     }
 
-    /** Formats the nodes as a table. */
     static List<String> formatNodes(List<NodeRow> nodes) {
         TextTable table = new TextTable("NODE", "ROLE", "IPV4", "IPV6", "JOIN TIME", "STATE");
         for (NodeRow node : nodes) {
@@ -93,7 +78,6 @@ final class LabReport {
         return table.toString().lines().toList();
     }
 
-    /** Prints the node table, the check table and the overall result with the elapsed time. */
     void print(LabConsole console, List<NodeRow> nodes, Duration elapsed) {
         for (List<String> table : List.of(formatNodes(nodes), formatChecks())) {
             console.println("");

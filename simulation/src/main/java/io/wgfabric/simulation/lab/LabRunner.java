@@ -15,10 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 
-/**
- * Runs {@code fabric lab}: starts a temporary cluster, runs the {@link LabScenarios} and prints a report. The cluster
- * is removed however the run ends.
- */
+/** Runs {@code fabric lab}: starts a temporary demo cluster, tests it, prints a report and always removes it. */
 final class LabRunner {
     private static final int LOG_TAIL_LINES = 15;
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
@@ -36,12 +33,7 @@ final class LabRunner {
         this.console = console;
     }
 
-    /**
-     * Runs the demo cluster from setup to cleanup.
-     *
-     * @return the exit status, which is 0 only if every check passed
-     * @throws TestClusterException if this host cannot run the lab
-     */
+    /** Runs the demo cluster from setup to cleanup, and returns exit status 0 only if every check passed. */
     int run() {
         long start = System.nanoTime();
         console.println(console.bold("fabric lab") + "  " + options.managers() + " managers and " + options.peers()
@@ -86,7 +78,6 @@ final class LabRunner {
         }
     }
 
-    /** Builds the Docker images. The build script fails immediately if Docker is unavailable. */
     private String buildImages() {
         console.setActivity("First run only; this takes a few minutes");
         Path buildScript = Path.of(System.getProperty(JvmCommands.LAUNCHER_PROPERTY, "fabric"))
@@ -98,10 +89,6 @@ final class LabRunner {
         return "images built";
     }
 
-    /**
-     * Runs the demo scenarios against the cluster. A step that throws counts as a failed check and aborts the remaining
-     * steps.
-     */
     private void runScenarios(FabricCluster fabric) {
         LabScenarios scenarios = new LabScenarios(fabric, console, report);
         try {
@@ -109,10 +96,8 @@ final class LabRunner {
             scenarios.failover();
             scenarios.rotateKeysAndRevokeToken();
             if (!useDocker) {
-                report.runStep(
-                        console,
-                        "8 Scan for leaked private keys",
-                        () -> new PrivateKeyLeakCheck(report).check(fabric.nodes()));
+                PrivateKeyLeakCheck leakCheck = new PrivateKeyLeakCheck(report);
+                report.runStep(console, "8 Scan for leaked private keys", () -> leakCheck.check(fabric.nodes()));
             }
             rows.addAll(scenarios.nodeRows());
         } catch (TestClusterException e) {
@@ -129,9 +114,9 @@ final class LabRunner {
 
     /** Keeps the demo cluster running for the user to explore until this process is terminated. */
     private void keepRunning(FabricCluster fabric) {
-        console.println(
-                "\nThe lab is still running (PID " + ProcessHandle.current().pid()
-                        + "). Press Ctrl-C to remove it. Try these commands in another terminal:");
+        console.println("\nThe demo cluster is still running (PID "
+                + ProcessHandle.current().pid()
+                + "). Press Ctrl-C to remove it. Try these commands in another terminal:");
         FabricNode manager = fabric.manager();
         if (useDocker) {
             console.println("  docker exec -u fabric " + fabric.id() + "-" + manager + " fabric status");

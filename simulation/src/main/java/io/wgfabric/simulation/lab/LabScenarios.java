@@ -51,7 +51,7 @@ public final class LabScenarios {
     private final Map<Role, JoinToken> tokens = new EnumMap<>(Role.class);
     private @Nullable FabricNode killedLeader;
 
-    /** Creates scenarios that run on an empty cluster and print to standard output. */
+    /** Prepares the demo scenarios for an empty cluster, printing to standard output. */
     public LabScenarios(FabricCluster fabric) {
         this(fabric, new LabConsole(System.out, false, false), new LabReport());
     }
@@ -74,15 +74,21 @@ public final class LabScenarios {
         report.runStep(console, title, action);
     }
 
+    /** Runs a demo step that consists of one check, which passes unless the action throws. */
+    private void checkedStep(String title, String checkName, Supplier<String> action) {
+        step(title, () -> report.check(checkName, true, action.get()));
+    }
+
     private JoinToken token(Role role) {
         return Objects.requireNonNull(tokens.get(role), "bootstrapAndJoin must run first");
     }
 
     /** Bootstraps the cluster, then joins the other managers and at least two peers with tokens. */
     public void bootstrapAndJoin(int managers, int peers) {
-        step(
-                "1 Bootstrap the first manager",
-                () -> addManager(null) + " is listening on " + fabric.manager().address());
+        step("1 Bootstrap the first manager", () -> {
+            FabricNode manager = addManager(null);
+            return manager + " is listening on " + fabric.manager().address();
+        });
         step("2 Create join tokens", () -> {
             tokens.put(Role.MGMT, fabric.createToken(Role.MGMT, managers));
             tokens.put(Role.PEER, fabric.createToken(Role.PEER, peers));
@@ -103,10 +109,9 @@ public final class LabScenarios {
             JsonNode tokenList = fabric.runCliJson("token", "list");
             List<Integer> useCounts =
                     List.of(useCount(tokenList, token(Role.MGMT)), useCount(tokenList, token(Role.PEER)));
+            boolean passed = useCounts.equals(List.of(managers - 1, peers)) && listsAllNodes(fabric.manager());
             return report.check(
-                    "Each join consumes one token use",
-                    useCounts.equals(List.of(managers - 1, peers)) && listsAllNodes(fabric.manager()),
-                    "uses of the manager and peer tokens: " + useCounts);
+                    "Each join consumes one token use", passed, "uses of the manager and peer tokens: " + useCounts);
         });
         checkFullMesh("Full mesh after the joins");
         step("  Check WireGuard handshakes", this::checkHandshakes);
@@ -152,43 +157,35 @@ public final class LabScenarios {
         if (!keepsQuorum) {
             joinAfterFailover();
         }
-        step(
-                "  Wait for the manager to catch up",
-                () -> report.check("All managers have the same state", true, fabric.awaitConsistentState()));
+        checkedStep(
+                "  Wait for the manager to catch up", "All managers have the same state", fabric::awaitConsistentState);
         checkFullMesh("Full mesh after the manager restarts");
     }
 
     private void joinAfterFailover() {
-        step("  Create another join token", () -> {
+        checkedStep("  Create another join token", "Cluster accepts writes after failover", () -> {
             Duration elapsed = Durations.measure(() -> tokens.put(Role.PEER, fabric.createToken(Role.PEER, 2)));
-            return report.check(
-                    "Cluster accepts writes after failover",
-                    true,
-                    Durations.format(elapsed) + " via " + fabric.manager());
+            return Durations.format(elapsed) + " via " + fabric.manager();
         });
-        step(
+        checkedStep(
                 "  Join another peer",
-                () -> report.check(
-                        "New peer joins after failover", true, recordJoinTimes(fabric.addPeers(1, token(Role.PEER)))));
+                "New peer joins after failover",
+                () -> recordJoinTimes(fabric.addPeers(1, token(Role.PEER))));
     }
 
     /** Adds peers until the cluster has the given number. */
     public void scaleOut(int peers) {
         step("  Join more peers", () -> {
-            String times =
-                    recordJoinTimes(fabric.addPeers(peers - fabric.peers().size()));
-            return report.check(
-                    "All nodes are running",
-                    fabric.runningNodes().size() == fabric.managers().size() + peers,
-                    times);
+            int missing = peers - fabric.peers().size();
+            String times = recordJoinTimes(fabric.addPeers(missing));
+            boolean allRunning =
+                    fabric.runningNodes().size() == fabric.managers().size() + peers;
+            return report.check("All nodes are running", allRunning, times);
         });
         checkFullMesh("Full mesh with " + peers + " peers");
     }
 
-    /**
-     * Rotates a peer's keys while traffic is flowing, then revokes the token created during failover, which has one use
-     * left.
-     */
+    /** Rotates a peer's keys while traffic is flowing, then revokes a join token that has one use left. */
     public void rotateKeysAndRevokeToken() {
         FabricNode peer = fabric.peers().get(0);
         step("6 Rotate keys of " + peer + " under traffic", () -> {
@@ -200,19 +197,16 @@ public final class LabScenarios {
             boolean rotated = fabric.publicKeys(peer).stream().allMatch(interfaceKeys::contains)
                     && oldKeys.stream().noneMatch(interfaceKeys::contains);
             report.check("Peer " + peer + " uses its new keys", rotated, "verified on both WireGuard interfaces");
-            return report.check(
-                    "No packet loss during key rotation of " + peer,
-                    pingStats.lost() == 0,
-                    pingStats + " (both directions)");
+            String details = pingStats + " (both directions)";
+            return report.check("No packet loss during key rotation of " + peer, pingStats.lost() == 0, details);
         });
         JoinToken token = token(Role.PEER);
         step("7 Run CLI commands on a follower", () -> checkFollowerOperations(token));
         step("  Reject a revoked token", () -> {
             String output = expectJoinRejected("a revoked token", token, "was revoked");
-            report.check(
-                    "Rejected join changes no state",
-                    useCount(fabric.runCliJson("token", "list"), token) == 1 && listsAllNodes(fabric.manager()),
-                    "compared token uses and node list");
+            int uses = useCount(fabric.runCliJson("token", "list"), token);
+            boolean unchanged = uses == 1 && listsAllNodes(fabric.manager());
+            report.check("Rejected join changes no state", unchanged, "compared token uses and node list");
             return output;
         });
         checkFullMesh("Full mesh after all scenarios");
@@ -248,15 +242,12 @@ public final class LabScenarios {
             TestMachine machine = e.node().machine();
             String output = String.join(" / ", e.node().tailOutput(2));
             if (machine instanceof NamespaceHost host) {
-                report.check(
-                        "Rejected node leaves nothing behind",
-                        host.interfaces().size() == 2 && !Files.exists(host.dataDirectory()),
-                        "checked interfaces and data directory of " + host);
+                boolean clean = host.interfaces().size() == 2 && !Files.exists(host.dataDirectory());
+                String details = "checked interfaces and data directory of " + host;
+                report.check("Rejected node leaves nothing behind", clean, details);
             }
-            return report.check(
-                    name,
-                    machine.awaitExit() == 1 && e.node().tailOutput(2).size() == 1 && output.contains(reason),
-                    output);
+            boolean passed = machine.awaitExit() == 1 && e.node().tailOutput(2).size() == 1 && output.contains(reason);
+            return report.check(name, passed, output);
         }
     }
 
@@ -272,11 +263,9 @@ public final class LabScenarios {
         return findToken(tokenList, token).path("used").asInt(-1);
     }
 
-    /** Returns whether the manager lists exactly the nodes of this cluster. */
     private boolean listsAllNodes(FabricNode manager) {
-        return nodeStatuses(manager)
-                .keySet()
-                .equals(fabric.nodes().stream().map(FabricNode::name).collect(Collectors.toSet()));
+        Set<String> names = fabric.nodes().stream().map(FabricNode::name).collect(Collectors.toSet());
+        return nodeStatuses(manager).keySet().equals(names);
     }
 
     private static Map<String, String> nodeStatuses(FabricNode manager) {
@@ -287,10 +276,7 @@ public final class LabScenarios {
                         row -> row.path("status").asString()));
     }
 
-    /**
-     * Starts pings in both directions. Raises the CPU weight of both nodes so that delays reflect the overlay rather
-     * than an overloaded host.
-     */
+    /** Starts pings in both directions, and raises both nodes' CPU weight so that a busy host does not delay them. */
     public static PingStream startTraffic(FabricNode first, FabricNode second) {
         first.setCpuWeight(CPU_WEIGHT);
         second.setCpuWeight(CPU_WEIGHT);
@@ -300,31 +286,29 @@ public final class LabScenarios {
     private void checkFullMesh(String checkName) {
         step("  Ping between all nodes", () -> {
             MeshReachability mesh = fabric.awaitMesh();
-            report.check(
-                    "IPv4 and IPv6 addresses are unique",
-                    mesh.hasUniqueAddresses(),
-                    "checked interfaces of " + mesh.nodes().size() + " nodes");
+            String details = "checked interfaces of " + mesh.nodes().size() + " nodes";
+            report.check("IPv4 and IPv6 addresses are unique", mesh.hasUniqueAddresses(), details);
             return report.check(checkName, mesh.isComplete(), mesh.toString());
         });
     }
 
     /** Checks that {@code wg show} on each node reports a recent handshake with every other node. */
     private String checkHandshakes() {
-        Collection<List<Long>> ages = fabric.mapNodes(node -> handshakeAges(
-                        node.runChecked("wg", "show", "all", "latest-handshakes")
-                                .out(),
-                        Instant.now()))
-                .values();
+        Collection<List<Long>> ages =
+                fabric.mapNodes(LabScenarios::readHandshakeAges).values();
         long minRecent = ages.stream()
                 .mapToLong(nodeAges -> nodeAges.stream()
                         .filter(age -> age <= MAX_HANDSHAKE_AGE_SECONDS)
                         .count())
                 .min()
                 .orElse(0);
-        return report.check(
-                "All WireGuard handshakes are recent",
-                minRecent >= ages.size() - 1,
-                "at least " + minRecent + " per node");
+        boolean passed = minRecent >= ages.size() - 1;
+        return report.check("All WireGuard handshakes are recent", passed, "at least " + minRecent + " per node");
+    }
+
+    private static List<Long> readHandshakeAges(FabricNode node) {
+        return handshakeAges(
+                node.runChecked("wg", "show", "all", "latest-handshakes").out(), Instant.now());
     }
 
     /** Returns the age in seconds of each completed handshake. A peer on two interfaces is counted twice. */

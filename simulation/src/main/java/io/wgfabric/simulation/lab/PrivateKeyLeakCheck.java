@@ -18,14 +18,8 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /** Checks that no node's WireGuard private key appears in another node's data directory, log or process memory. */
-final class PrivateKeyLeakCheck {
+record PrivateKeyLeakCheck(LabReport report) {
     private static final String KEY_FILE = "wireguard.json";
-
-    private final LabReport report;
-
-    PrivateKeyLeakCheck(LabReport report) {
-        this.report = report;
-    }
 
     String check(List<FabricNode> nodes) {
         try {
@@ -70,15 +64,10 @@ final class PrivateKeyLeakCheck {
         // As a positive control, the scanner must find each key on its own node.
         boolean scannerWorks = ownKeysFound == nodes.size();
         String details = "data and logs of " + nodes.size() + " nodes, memory of " + processes + " processes";
-        report.check(
-                "Private keys never leave their node",
-                leaks.isEmpty() && scannerWorks,
-                leaks.isEmpty()
-                        ? (scannerWorks
-                                ? details
-                                : "key scan is unreliable: it should find each node's"
-                                        + " own private key on that node, but found only " + ownKeysFound)
-                        : leaks.toString());
+        String unreliable = "key scan is unreliable: it should find each node's"
+                + " own private key on that node, but found only " + ownKeysFound;
+        String result = !leaks.isEmpty() ? leaks.toString() : scannerWorks ? details : unreliable;
+        report.check("Private keys never leave their node", leaks.isEmpty() && scannerWorks, result);
         return "scanned " + details;
     }
 

@@ -17,10 +17,7 @@ import java.util.stream.Stream;
 final class PrivateKeyScanner {
     private static final int CHUNK_BYTES = 1 << 16;
 
-    /**
-     * The suffix of CDS archives, which are skipped. The JVM maps them writable, but they are large and contain only
-     * classes.
-     */
+    /** The suffix of the JVM's class data archives, which are skipped: they are large and contain only classes. */
     private static final String CDS_ARCHIVE_SUFFIX = ".jsa";
 
     private static final int PREFIX_BYTES = 2;
@@ -31,19 +28,12 @@ final class PrivateKeyScanner {
     /** A lookup table of the first two bytes of each secret, which rules out almost every offset in one step. */
     private final boolean[] firstPairs = new boolean[1 << (8 * PREFIX_BYTES)];
 
-    /**
-     * A lookup table of the third and fourth bytes of each secret. A key may start with two zero bytes, which match
-     * most of memory.
-     */
+    /** The third and fourth bytes of each secret, because a key may start with zeros, which match most of memory. */
     private final boolean[] secondPairs = new boolean[firstPairs.length];
 
     private int maxSecretLength;
 
-    /**
-     * Adds a secret to search for.
-     *
-     * @param label the name to report when the secret is found
-     */
+    /** Adds a secret to search for, with the label to report when it is found. */
     void addSecret(String label, byte[] bytes) {
         if (bytes.length < 2 * PREFIX_BYTES) {
             throw new IllegalArgumentException("secret is too short to search for");
@@ -77,12 +67,7 @@ final class PrivateKeyScanner {
         return matches;
     }
 
-    /**
-     * Returns the labels of the secrets found in the writable memory of a process. Read-only memory is file-backed and
-     * is skipped.
-     *
-     * @throws IOException if the process has exited or its memory is not readable
-     */
+    /** Returns the labels of the secrets found in the writable memory of a running process. */
     Set<String> scanMemory(long pid) throws IOException {
         Set<String> matches = new TreeSet<>();
         Path procDirectory = Path.of("/proc", Long.toString(pid));

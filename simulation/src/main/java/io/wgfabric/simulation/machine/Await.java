@@ -8,12 +8,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/**
- * Polls until a condition is true. The poll interval grows with the elapsed time, so a measured wait can be up to 5%
- * too long.
- */
+/** Polls until a condition is true. The interval grows over time, so a measured wait can be up to 5% too long. */
 public final class Await {
-    /** The timeout used when the caller does not specify one. */
     public static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(3);
 
     private static final long MIN_POLL_NANOS = 2_000_000;
@@ -34,12 +30,7 @@ public final class Await {
         return true;
     }
 
-    /**
-     * Waits until the condition is true and returns the elapsed time.
-     *
-     * @param description describes the condition in the timeout message
-     * @throws TestClusterException on timeout
-     */
+    /** Waits until the condition is true and returns the elapsed time, or throws {@link TestClusterException}. */
     public static Duration until(String description, Duration timeout, BooleanSupplier condition) {
         long start = System.nanoTime();
         if (!poll(timeout, condition)) {
@@ -52,7 +43,6 @@ public final class Await {
         return until(description, DEFAULT_TIMEOUT, condition);
     }
 
-    /** Waits until the supplier returns a value, and returns that value. */
     public static <T> T value(String description, Supplier<Optional<T>> source) {
         List<T> result = new ArrayList<>(1);
         until(description, () -> source.get().map(result::add).isPresent());

@@ -29,10 +29,7 @@ public final class ClockSkewInjector {
         }
     }
 
-    /**
-     * Preloads libfaketime into the machine's main process from its next start. Has no effect if the library is not
-     * installed.
-     */
+    /** Preloads libfaketime, if it is installed, into the machine's main process from its next start. */
     public static void install(LocalMachine machine) {
         setOffset(machine, 0);
         // Stale shared memory of a killed process would prevent a new process with the same PID from starting.
@@ -40,20 +37,13 @@ public final class ClockSkewInjector {
         // Leave the monotonic clock, and the timed waits that use it, unchanged.
         List<String> variables = List.of(
                 "FAKETIME_CACHE_DURATION=1", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0");
+        String offsetFile = "FAKETIME_TIMESTAMP_FILE=" + machine.disk() + ".clock";
         library()
                 .ifPresent(library -> machine.setWrapper(ExternalCommands.args(
-                        "sh",
-                        "-c",
-                        script,
-                        "clock",
-                        "LD_PRELOAD=" + library,
-                        "FAKETIME_TIMESTAMP_FILE=" + machine.disk() + ".clock",
-                        variables)));
+                        "sh", "-c", script, "clock", "LD_PRELOAD=" + library, offsetFile, variables)));
     }
 
-    /**
-     * Sets the offset of a machine's wall clock, which may be negative. The process sees the change within a second.
-     */
+    /** Sets the offset of a machine's wall clock, which may be negative. It takes effect within a second. */
     public static void setOffset(LocalMachine machine, long offsetSeconds) {
         machine.logEvent("Clock offset set to " + offsetSeconds + " s");
         machine.sh("printf %+ds $2 >$1.next; mv $1.next $1.clock", machine.disk(), offsetSeconds);

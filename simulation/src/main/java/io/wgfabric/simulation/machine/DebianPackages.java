@@ -2,7 +2,6 @@ package io.wgfabric.simulation.machine;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -13,13 +12,7 @@ public final class DebianPackages {
 
     private DebianPackages() {}
 
-    /**
-     * Installs the packages of any missing programs.
-     *
-     * @param packages maps each program to its Debian package
-     * @param progress receives a message that lists the packages being installed
-     * @throws TestClusterException if automatic installation is not possible; the message lists the packages
-     */
+    /** Installs any missing programs, given a map from program to Debian package. Throws if that is not possible. */
     public static void ensureInstalled(Map<String, String> packages, Consumer<String> progress) {
         List<String> missing = packages.keySet().stream()
                 .filter(program -> !ExternalCommands.isInstalled(program))
@@ -35,12 +28,9 @@ public final class DebianPackages {
                     + " packages or their equivalents and retry: " + names);
         }
         progress.accept("Installing with apt-get: " + names);
-        List<String> installArguments = ExternalCommands.args(
-                "install",
-                "-q",
-                "-y",
-                "--no-install-recommends",
-                missing.stream().map(DebianPackages::pinLatestVersion).toList());
+        List<String> pinned =
+                missing.stream().map(DebianPackages::pinLatestVersion).toList();
+        List<String> installArguments = ExternalCommands.args("install", "-q", "-y", "--no-install-recommends", pinned);
         if (!apt(installArguments).ok()) {
             // The package lists may be empty or outdated on a fresh machine.
             apt(List.of("update", "-q"));
@@ -57,8 +47,7 @@ public final class DebianPackages {
     }
 
     private static ExternalCommands.Result apt(List<String> arguments) {
-        List<String> command = new ArrayList<>(List.of("apt-get", "-o", "DPkg::Lock::Timeout=120"));
-        command.addAll(arguments);
+        List<String> command = ExternalCommands.args("apt-get", "-o", "DPkg::Lock::Timeout=120", arguments);
         return ExternalCommands.run(INSTALL_TIMEOUT, Map.of("DEBIAN_FRONTEND", "noninteractive"), command);
     }
 

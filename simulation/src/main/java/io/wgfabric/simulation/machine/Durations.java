@@ -31,12 +31,10 @@ public final class Durations {
         return durations.stream().max(Duration::compareTo).orElse(Duration.ZERO);
     }
 
-    /** Formats the durations as a comma-separated list. */
     public static String format(Collection<Duration> durations) {
         return durations.stream().map(Durations::format).collect(Collectors.joining(", "));
     }
 
-    /** Runs an action and returns the elapsed time. */
     public static Duration measure(Runnable action) {
         long start = System.nanoTime();
         action.run();

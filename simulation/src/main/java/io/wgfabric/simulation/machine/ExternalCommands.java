@@ -1,8 +1,10 @@
 package io.wgfabric.simulation.machine;
 
 import java.io.ByteArrayOutputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,10 +24,7 @@ public final class ExternalCommands {
     /** The maximum output captured per stream. Further output is discarded. */
     private static final int MAX_OUTPUT_BYTES = 16 << 20;
 
-    /**
-     * How long to wait for remaining output after a process exits. An orphaned child may keep the pipe open
-     * indefinitely.
-     */
+    /** How long to wait for output after a process exits, because an orphaned child may keep the pipe open. */
     private static final long PIPE_GRACE_MILLIS = 1_000;
 
     /** The system directories that are always searched, even if the user's PATH omits them. */
@@ -33,7 +32,6 @@ public final class ExternalCommands {
 
     private ExternalCommands() {}
 
-    /** The exit status and output of a process. */
     public record Result(int status, String out, String err) {
         public boolean ok() {
             return status == 0;
@@ -66,11 +64,7 @@ public final class ExternalCommands {
         return run(DEFAULT_TIMEOUT, Map.of(), List.of(command));
     }
 
-    /**
-     * Runs a command that must succeed.
-     *
-     * @throws TestClusterException if the command fails; the message includes its last line of output
-     */
+    /** Runs a command, and throws {@link TestClusterException} with its last line of output if it fails. */
     public static Result runChecked(String... command) {
         return runChecked(run(command), List.of(command));
     }
@@ -82,12 +76,7 @@ public final class ExternalCommands {
         return result;
     }
 
-    /**
-     * Runs a command and waits for it to exit.
-     *
-     * @param environment additional environment variables, which never appear in messages
-     * @throws TestClusterException if the program is not installed or times out
-     */
+    /** Runs a command with extra environment variables and waits for it. Throws if it is missing or times out. */
     public static Result run(Duration timeout, Map<String, String> environment, List<String> command) {
         return awaitResult(start(environment, command), timeout, command);
     }
@@ -121,13 +110,11 @@ public final class ExternalCommands {
 
     /** Starts a background process and appends its output to the log file. */
     public static Process start(Map<String, String> environment, Path log, List<String> command) {
-        return launch(
-                builder(environment, command)
-                        .redirectErrorStream(true)
-                        .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                        .redirectInput(ProcessBuilder.Redirect.from(
-                                Path.of("/dev/null").toFile())),
-                command);
+        ProcessBuilder builder = builder(environment, command)
+                .redirectErrorStream(true)
+                .redirectOutput(Redirect.appendTo(log.toFile()))
+                .redirectInput(new File("/dev/null"));
+        return launch(builder, command);
     }
 
     /** Waits uninterruptibly for a process to exit. */
@@ -140,9 +127,7 @@ public final class ExternalCommands {
 
     /** Starts a process whose standard input and output are piped to the caller. */
     public static Process startPiped(Map<String, String> environment, Path errorLog, List<String> command) {
-        return launch(
-                builder(environment, command).redirectError(ProcessBuilder.Redirect.appendTo(errorLog.toFile())),
-                command);
+        return launch(builder(environment, command).redirectError(Redirect.appendTo(errorLog.toFile())), command);
     }
 
     private static ProcessBuilder builder(Map<String, String> environment, List<String> command) {

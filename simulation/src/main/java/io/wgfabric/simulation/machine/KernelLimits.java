@@ -10,16 +10,10 @@ import java.util.TreeMap;
 
 /** Checks the host-wide kernel limits that all nodes share across namespaces and containers. */
 public final class KernelLimits {
-    /**
-     * The sysctl that limits the neighbor table, which needs one entry per directed pair of nodes. Packets are dropped
-     * while the table is full (arp(7)).
-     */
+    /** The sysctl that limits the neighbor table, which needs one entry per directed pair of nodes (arp(7)). */
     private static final String NEIGHBOR_LIMIT = "net.ipv4.neigh.default.gc_thresh3";
 
-    /**
-     * The sysctl that limits inotify instances per user. Each {@code wireguard-go} process needs one and exits at
-     * startup without it (inotify(7)).
-     */
+    /** The sysctl that limits inotify instances per user. Each {@code wireguard-go} process needs one. */
     private static final String INOTIFY_LIMIT = "fs.inotify.max_user_instances";
 
     private static final Path SYSCTL_DIRECTORY = Path.of("/proc/sys");
@@ -30,10 +24,7 @@ public final class KernelLimits {
 
     private KernelLimits() {}
 
-    /**
-     * Returns a warning for each limit that is too low for a full mesh of the given size. Cannot check a remote Docker
-     * host.
-     */
+    /** Returns a warning for each local kernel limit that is too low for a full mesh of the given size. */
     public static List<String> warningsFor(int nodes) {
         Map<String, Integer> limits = new TreeMap<>();
         for (String sysctl : List.of(NEIGHBOR_LIMIT, INOTIFY_LIMIT)) {
@@ -44,7 +35,6 @@ public final class KernelLimits {
                 limits.put(sysctl, Integer.parseInt(text.strip()));
             } catch (IOException | NumberFormatException e) {
                 // Not Linux, or the kernel does not have this limit.
-                limits.remove(sysctl);
             }
         }
         return warningsFor(nodes, limits);

@@ -10,10 +10,7 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A test machine whose programs run as local child processes. This base class has only a loopback address and cannot be
- * disconnected.
- */
+/** A test machine whose programs run as local child processes. By default it has only a loopback address. */
 public class LocalMachine extends TestMachine {
     private final TestNetwork network;
     private final Address address;
@@ -41,9 +38,7 @@ public class LocalMachine extends TestMachine {
         return disk;
     }
 
-    /**
-     * Returns the data directory, which is passed to the main process in {@code FABRIC_DATA}. The process creates it.
-     */
+    /** Returns the data directory, which the main process gets in {@code FABRIC_DATA} and creates. */
     public final Path dataDirectory() {
         return disk.resolve("data");
     }

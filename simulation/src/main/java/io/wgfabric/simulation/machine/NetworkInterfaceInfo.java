@@ -6,11 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import tools.jackson.databind.JsonNode;
 
-/**
- * The name and addresses of a network interface.
- *
- * @param addresses the addresses, excluding link-local ones ({@code fe80::/10})
- */
+/** The name and addresses of a network interface, excluding link-local addresses. */
 public record NetworkInterfaceInfo(String name, List<Address> addresses) {
 
     public NetworkInterfaceInfo {

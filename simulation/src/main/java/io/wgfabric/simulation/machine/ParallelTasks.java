@@ -11,30 +11,17 @@ import java.util.function.Function;
 
 /** Applies a function to many items with bounded parallelism. */
 public final class ParallelTasks {
-    /**
-     * The maximum number of concurrent tasks. It exceeds the CPU count because Docker does most of the work, but is
-     * capped so that Docker does not stall.
-     */
+    /** The maximum number of concurrent tasks: more than the CPU count, but few enough that Docker does not stall. */
     private static final int MAX_PARALLELISM =
             Math.max(4, Math.min(16, 2 * Runtime.getRuntime().availableProcessors()));
 
     private ParallelTasks() {}
 
-    /**
-     * Applies the function to each item and returns the results in item order. All tasks are submitted before any
-     * failure is thrown.
-     *
-     * @throws RuntimeException the exception of the first item that failed
-     */
+    /** Applies a function to all items in parallel, and returns the results in order or throws the first failure. */
     public static <T, R> Map<T, R> map(Collection<T> items, Function<T, R> function) {
         return map(items, MAX_PARALLELISM, function);
     }
 
-    /**
-     * Applies the function to each item with limited parallelism.
-     *
-     * @param parallelism the maximum number of concurrent tasks
-     */
     public static <T, R> Map<T, R> map(Collection<T> items, int parallelism, Function<T, R> function) {
         ExecutorService workers = Executors.newFixedThreadPool(Math.min(parallelism, MAX_PARALLELISM));
         try {

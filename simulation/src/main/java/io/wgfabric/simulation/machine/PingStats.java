@@ -6,13 +6,7 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/**
- * The packet loss statistics of a {@link PingStream}.
- *
- * @param sent the number of pings sent, excluding those still in flight at the end
- * @param lost the number of pings without a reply
- * @param longestOutage the longest period without a reply
- */
+/** The packet loss statistics of a continuous ping. Pings still in flight at the end do not count as sent. */
 public record PingStats(int sent, int lost, Duration longestOutage) {
     private static final Pattern LINE = Pattern.compile(" : \\[(\\d+)\\], (\\d+ bytes|timed out)");
 

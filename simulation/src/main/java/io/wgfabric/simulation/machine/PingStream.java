@@ -10,13 +10,9 @@ import java.util.stream.Collectors;
 
 /** A continuous background ping, in one or more directions, that measures packet loss. Not thread-safe. */
 public final class PingStream implements AutoCloseable {
-    /** The default interval between pings. */
     public static final Duration DEFAULT_INTERVAL = Duration.ofMillis(20);
 
-    /**
-     * The number of replies that {@link #measureDuring} awaits before the action. It awaits three times as many
-     * afterwards.
-     */
+    /** The number of ping replies to await before a packet loss measurement starts. */
     private static final int WARMUP_REPLIES = 25;
 
     private static final String START_SCRIPT = "setsid fping -l -t 2000 -p $2 $3 >$1 2>&1 & echo $!";
@@ -34,7 +30,6 @@ public final class PingStream implements AutoCloseable {
 
     private final List<Direction> directions = new ArrayList<>();
 
-    /** Starts pinging {@code target} from the given machine. */
     public PingStream(TestMachine from, Address target, Duration interval) {
         String file = from.newTempPath();
         directions.add(new Direction(from, file, from.sh(START_SCRIPT, file, interval.toMillis(), target), interval));
@@ -46,11 +41,6 @@ public final class PingStream implements AutoCloseable {
         return this;
     }
 
-    /** Returns the number of replies received so far. */
-    public long replyCount() {
-        return directions.stream().mapToLong(Direction::replyCount).sum();
-    }
-
     /** Waits for {@code count} more replies in each direction. */
     public void awaitReplies(int count) {
         Map<Direction, Long> baseline =
@@ -59,9 +49,7 @@ public final class PingStream implements AutoCloseable {
                 "ping replies on " + direction.from(), () -> direction.replyCount() >= initialCount + count));
     }
 
-    /**
-     * Measures packet loss while an action runs. Waits for replies before and after the action, then stops the pings.
-     */
+    /** Measures packet loss while an action runs, waiting for replies before and after it. Stops the pings. */
     public PingStats measureDuring(Runnable action) {
         try {
             awaitReplies(WARMUP_REPLIES);
@@ -73,11 +61,7 @@ public final class PingStream implements AutoCloseable {
         }
     }
 
-    /**
-     * Stops the pings and returns their statistics.
-     *
-     * @throws TestClusterException if no packets were sent
-     */
+    /** Stops the pings and returns their statistics. Throws if no packets were sent. */
     public PingStats stop() {
         Optional<PingStats> total = directions.stream().map(Direction::stats).reduce(PingStats::plus);
         close();

@@ -18,10 +18,7 @@ import java.util.regex.Pattern;
  * @param cpu the CPU time since the process started, with 10 ms resolution
  */
 public record ProcessResourceUsage(String name, long residentKib, long anonymousKib, Duration cpu) {
-    /**
-     * The shell script that prints the {@code /proc} status and stat files of every process on a test machine.
-     * Tolerates processes that exit meanwhile.
-     */
+    /** A shell script that prints the {@code /proc} status and stat files of every process on a test machine. */
     private static final String SCRIPT = """
         for p in /proc/[0-9]*; do
           if [ $p/ns/net -ef /proc/self/ns/net ] || [ $1 = 1 ]; then files="${files-} $p/status $p/stat"; fi
@@ -37,7 +34,6 @@ public record ProcessResourceUsage(String name, long residentKib, long anonymous
     /** The length of a clock tick. USER_HZ is 100 on every Linux platform that runs Java. */
     private static final long TICK_MILLIS = 10;
 
-    /** Returns the resource usage of each process on a machine. */
     public static List<ProcessResourceUsage> collect(TestMachine machine) {
         return parse(machine.sh(SCRIPT, machine.pid()));
     }

@@ -1,9 +1,6 @@
 package io.wgfabric.simulation.machine;
 
-/**
- * Thrown when an operation of the test kit fails. The message is a single line suitable for users. Whether a retry can
- * succeed depends on the cause.
- */
+/** Thrown when an operation on a test cluster fails. The message is a single line suitable for users. */
 public class TestClusterException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -15,7 +12,6 @@ public class TestClusterException extends RuntimeException {
         super(message, cause);
     }
 
-    /** Returns the message, which is never null. */
     public final String message() {
         return String.valueOf(getMessage());
     }

@@ -14,12 +14,10 @@ import java.util.stream.Stream;
 
 /** File utilities for the test kit that report I/O errors as {@link TestClusterException}. */
 public final class TestFiles {
-    /** The system's temporary directory. */
     public static final Path TEMP_DIRECTORY = Path.of(System.getProperty("java.io.tmpdir"));
 
     private TestFiles() {}
 
-    /** Creates a directory and any missing parents, and returns it. */
     public static Path createDirectories(Path directory) {
         try {
             return Files.createDirectories(directory);
@@ -38,7 +36,6 @@ public final class TestFiles {
         }
     }
 
-    /** Writes text to a file and returns its path. */
     public static Path write(Path file, String text, OpenOption... options) {
         createDirectories(file.toAbsolutePath().resolveSibling(""));
         try {
@@ -64,7 +61,6 @@ public final class TestFiles {
         }
     }
 
-    /** Deletes a directory tree if it exists. */
     public static void deleteRecursively(Path directory) {
         if (!Files.exists(directory)) {
             return;

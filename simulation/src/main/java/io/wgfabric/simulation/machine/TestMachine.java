@@ -15,18 +15,12 @@ import java.util.concurrent.atomic.AtomicInteger;
  * on failure. They are thread-safe, but inject only one fault at a time.
  */
 public abstract class TestMachine {
-    /** The default timeout for commands. */
     protected static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(60);
 
     private final String name;
     private final String tempPrefix;
     private final AtomicInteger tempFileCounter = new AtomicInteger();
 
-    /**
-     * Creates a machine.
-     *
-     * @param tempPrefix the path prefix for temporary files, as seen inside the machine
-     */
     protected TestMachine(String name, String tempPrefix) {
         this.name = name;
         this.tempPrefix = tempPrefix;
@@ -48,10 +42,7 @@ public abstract class TestMachine {
     /** Starts the main process with the existing disk contents. Does not wait for it to be ready. */
     public abstract void start(Map<String, String> environment, List<String> arguments);
 
-    /**
-     * Returns the exit status of the main process. The result is empty while it is running, and 0 before the first
-     * start.
-     */
+    /** Returns the exit status of the main process: empty while it is running, and 0 before the first start. */
     public abstract OptionalInt exitStatus();
 
     /** Returns the PID of the main process, as seen inside the machine. */
@@ -71,16 +62,12 @@ public abstract class TestMachine {
 
     public abstract void unpause();
 
-    /** Disconnects the machine from the network. */
     public abstract void disconnect();
 
     /** Reconnects the machine to the network with the same address. */
     public abstract void reconnect();
 
-    /**
-     * Sets the machine's relative CPU weight, if the implementation supports it. This prevents CPU contention on the
-     * host from delaying replies.
-     */
+    /** Sets the machine's relative CPU weight, if supported, so that CPU contention does not delay its replies. */
     public void setCpuWeight(int weight) {}
 
     public final boolean isRunning() {
@@ -97,15 +84,11 @@ public abstract class TestMachine {
         return run(List.of(command));
     }
 
-    /** Runs a command and throws {@link TestClusterException} if it fails. */
     public final ExternalCommands.Result runChecked(String... command) {
         return ExternalCommands.runChecked(run(command), List.of(command));
     }
 
-    /**
-     * Runs a shell script with positional arguments and returns its stripped output. Throws {@link TestClusterException} if the
-     * script fails.
-     */
+    /** Runs a shell script with positional arguments and returns its stripped output. Throws if it fails. */
     public final String sh(String script, Object... arguments) {
         ExternalCommands.Result result =
                 run(ExternalCommands.args("sh", "-ec", script, name, ExternalCommands.args(arguments)));

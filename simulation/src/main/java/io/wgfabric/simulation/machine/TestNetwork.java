@@ -16,7 +16,6 @@ import java.util.function.Supplier;
  * their logs remain. Thread-safe.
  */
 public abstract class TestNetwork implements AutoCloseable {
-    /** The default parent directory for test logs. */
     public static final Path DEFAULT_LOG_DIRECTORY = Path.of("target", "logs");
 
     private final Path directory = TestFiles.createTempDirectory(TestFiles.TEMP_DIRECTORY, "fabric-lab-");
@@ -24,19 +23,11 @@ public abstract class TestNetwork implements AutoCloseable {
     private final List<Process> processes = new ArrayList<>();
     private boolean closed;
 
-    /**
-     * Creates an empty network.
-     *
-     * @param logDirectory the parent of this network's log directory
-     */
     protected TestNetwork(Path logDirectory) {
         this.logDirectory = TestFiles.createTempDirectory(logDirectory, "fabric-logs-");
     }
 
-    /**
-     * Returns a network of plain processes. Each gets its own address in 127.0.0.0/8, all of which Linux routes to
-     * loopback.
-     */
+    /** Returns a network of plain processes, each with its own loopback address in 127.0.0.0/8. */
     public static TestNetwork loopback(Path logDirectory) {
         Prefix subnet = Prefix.parse("127." + ThreadLocalRandom.current().nextInt(1, 255) + ".0.0/16");
         AtomicInteger lastHost = new AtomicInteger(ThreadLocalRandom.current().nextInt(250) << 8);
@@ -50,12 +41,7 @@ public abstract class TestNetwork implements AutoCloseable {
         return network;
     }
 
-    /**
-     * Adds a machine for a node without starting any process.
-     *
-     * @param name a short alphanumeric name that is unique in this network
-     * @param number the 1-based index among machines with this role
-     */
+    /** Adds a machine for a node, given a short alphanumeric name and its 1-based index among those with its role. */
     public abstract TestMachine add(String name, Role role, int number);
 
     /** Returns a machine's address in the subnet. Managers start at .0.11 and peers at .1.1. */

@@ -1,6 +1,4 @@
-/**
- * The test machine abstraction, shared by plain processes, network namespaces and containers, and related utilities.
- */
+/** Test machines backed by plain processes, network namespaces or containers, and related utilities. */
 @NullMarked
 package io.wgfabric.simulation.machine;
 

@@ -42,7 +42,6 @@ public final class DiskFaultInjector {
         return ExternalCommands.args("sh", "-c", MOUNT_SCRIPT, writable ? "rw" : "ro", image(host), host.disk());
     }
 
-    /** Fills the disk completely. */
     public static void fill(NamespaceHost host) {
         host.sh("for size in 64k 1k 1; do dd if=/dev/zero bs=$size || :; done >$1/ballast", host.hostPath(host.disk()));
     }

@@ -35,10 +35,7 @@ public final class LinkFaultInjector {
         host.sh("echo 4096 16384 65536 >/proc/sys/net/ipv4/tcp_wmem");
     }
 
-    /**
-     * Makes the host drop unresponsive TCP connections after about 3 s, so that measurements do not include long client
-     * timeouts.
-     */
+    /** Makes a host drop unresponsive TCP connections after about 3 s, so that measurements exclude long timeouts. */
     public static void shortenTcpTimeout(NamespaceHost host) {
         host.sh("echo 3 >/proc/sys/net/ipv4/tcp_retries2");
     }

@@ -10,10 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/**
- * A test machine backed by a Linux network namespace. It has a private {@code /etc/hosts} and a private {@code /run},
- * which holds userspace WireGuard sockets, locks and bus sockets.
- */
+/** A test machine backed by a Linux network namespace, with a private {@code /etc/hosts} and {@code /run}. */
 public final class NamespaceHost extends LocalMachine {
     private static final Pattern PACKET_COUNTER = Pattern.compile("counter packets (\\d+)");
 
@@ -22,9 +19,7 @@ public final class NamespaceHost extends LocalMachine {
     private volatile Address address;
     private volatile String savedRoutes = "";
 
-    /**
-     * The PID of the process that holds this host's private mounts, or 0 if the host uses the shared root file system.
-     */
+    /** The PID of the process that holds this host's private mounts, or 0 if it has none. */
     private volatile long overlayPid;
 
     NamespaceHost(NamespaceNetwork network, String name, Address address) {
@@ -57,10 +52,7 @@ public final class NamespaceHost extends LocalMachine {
         return namespace;
     }
 
-    /**
-     * Wraps a command so that it runs in this host's network namespace and in a new session. Ctrl-C then reaches only
-     * this process, which stops the hosts.
-     */
+    /** Runs a command in this host's network namespace, and in a new session so that Ctrl-C does not reach it. */
     @Override
     protected List<String> wrapCommand(List<String> command) {
         if (overlayPid != 0) {
@@ -83,10 +75,7 @@ public final class NamespaceHost extends LocalMachine {
         sh("grep -v \" $1\\$\" /etc/hosts >/run/hosts; echo $2 $1 | cat /run/hosts - >/etc/hosts", name, target);
     }
 
-    /**
-     * Gives this host a private, writable copy of a file or directory in {@code /etc}. Only processes started later see
-     * it.
-     */
+    /** Gives processes started later on this host a private, writable copy of a file or directory in {@code /etc}. */
     public void copyEtcEntry(String name) {
         NetworkNamespaces.copyEtcEntry(namespace, name);
     }
@@ -116,10 +105,7 @@ public final class NamespaceHost extends LocalMachine {
         return NetworkNamespaces.processes(namespace);
     }
 
-    /**
-     * Sets the CPU weight by renicing. Each nice level changes a thread's share by a factor of 1.25, and new threads
-     * inherit it.
-     */
+    // Each nice level changes a thread's CPU share by a factor of 1.25, and new threads inherit it.
     @Override
     public void setCpuWeight(int weight) {
         long steps = Math.round(Math.log(weight) / Math.log(1.25));
@@ -149,7 +135,6 @@ public final class NamespaceHost extends LocalMachine {
         savedRoutes.lines().forEach(route -> sh("ip route replace $1 dev eth0", route));
     }
 
-    /** Loads an nftables ruleset. */
     public void nft(String rules) {
         sh("echo \"$1\" | nft -f -", rules);
     }

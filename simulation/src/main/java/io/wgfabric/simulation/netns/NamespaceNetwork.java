@@ -38,13 +38,9 @@ public final class NamespaceNetwork extends TestNetwork {
             Map.of("ip", "iproute2", "fping", "fping", "mount", "mount", "setsid", "util-linux");
     private static final String USERSPACE_VARIABLE = "WG_QUICK_USERSPACE_IMPLEMENTATION";
 
-    /**
-     * The maximum number of hosts on a bridge. A larger full mesh overflows the neighbor table that all namespaces
-     * share.
-     */
+    /** The maximum number of hosts on a bridge. A larger full mesh overflows the kernel's shared neighbor table. */
     private static final int MAX_BRIDGE_HOSTS = 30;
 
-    /** How the hosts are connected. */
     public enum Topology {
         /** All hosts share one broadcast domain. */
         BRIDGE,
@@ -92,37 +88,27 @@ public final class NamespaceNetwork extends TestNetwork {
         return result.ok() ? Optional.empty() : Optional.of("cannot create network namespaces: " + result.reason());
     }
 
-    /** Creates a network that writes its logs to {@link #DEFAULT_LOG_DIRECTORY}. */
     public static NamespaceNetwork open(Topology topology) {
         return open(topology, DEFAULT_LOG_DIRECTORY, line -> {});
     }
 
-    /**
-     * Creates a network. On Debian, installs any missing programs first.
-     *
-     * @param progress receives messages about installed packages and cleanup
-     * @throws TestClusterException if the host or the privileges of this process are insufficient
-     */
+    /** Creates a network of namespaces, first installing any missing programs on Debian. Throws unless run as root. */
     public static NamespaceNetwork open(Topology topology, Path logDirectory, Consumer<String> progress) {
         if (!ExternalCommands.run("id", "-u").out().strip().equals("0")) {
             throw new TestClusterException(
-                    "the lab must run as root to create network namespaces and WireGuard interfaces; use sudo");
+                    "creating network namespaces and WireGuard interfaces requires root; use sudo");
         }
         DebianPackages.ensureInstalled(PACKAGES, progress);
         unavailableReason().ifPresent(reason -> {
-            throw new TestClusterException("cannot run the lab on this host: " + reason);
+            throw new TestClusterException("cannot run a test cluster on this host: " + reason);
         });
         if (removeAbandoned() > 0) {
-            progress.accept("Removed resources left behind by an earlier lab run that was killed");
+            progress.accept("Removed resources left behind by an earlier test cluster that was killed");
         }
         return new NamespaceNetwork(topology, logDirectory);
     }
 
-    /**
-     * Removes the test network resources left behind by killed processes.
-     *
-     * @return the number of labs removed
-     */
+    /** Removes the test networks left behind by killed processes, and returns their number. */
     static int removeAbandoned() {
         List<TestNetworkRegistry.AbandonedLab> abandoned = TestNetworkRegistry.abandoned();
         for (TestNetworkRegistry.AbandonedLab lab : abandoned) {
@@ -139,11 +125,7 @@ public final class NamespaceNetwork extends TestNetwork {
                 .toList();
     }
 
-    /**
-     * Installs the WireGuard tools if necessary and returns a description of the implementation that nodes will use.
-     *
-     * @throws TestClusterException if a prerequisite is missing
-     */
+    /** Installs the WireGuard tools if necessary, and describes the implementation that nodes will use. */
     public String ensureWireGuard(Consumer<String> progress) {
         DebianPackages.ensureInstalled(Map.of("wg", "wireguard-tools"), progress);
         if (kernelHasWireGuard()) {
@@ -183,18 +165,12 @@ public final class NamespaceNetwork extends TestNetwork {
         return add(name, address(SUBNET, role, number).toString());
     }
 
-    /**
-     * Adds a host to the network.
-     *
-     * @param address an IPv4 address; with {@link Topology#BRIDGE}, all hosts must be in the same /16
-     */
+    /** Adds a host with an IPv4 address. With {@link Topology#BRIDGE}, all hosts must be in the same /16. */
     public NamespaceHost add(String name, String address) {
         return addBehind(backbone, name, address);
     }
 
-    /**
-     * Adds a host that is reachable only through the given router. Use {@link NatRouter} to enable NAT on the router.
-     */
+    /** Adds a host that is reachable only through the given router, on which {@link NatRouter} can enable NAT. */
     public NamespaceHost addBehind(NamespaceHost router, String name, String address) {
         NamespaceHost host = connect(router, name, Address.parse(address));
         // The kernel can take a second to detect the carrier and drops packets until then.
@@ -210,13 +186,8 @@ public final class NamespaceNetwork extends TestNetwork {
         RouterPort port = new RouterPort(router, "v" + ports.size());
         ports.put(host, port);
         // Run this outside the hosts, because their private /run hides the namespace names.
-        ExternalCommands.runChecked(
-                "sh",
-                "-c",
-                "ip -n $0 link add $1 up type veth peer name eth0 netns $2",
-                router.namespace(),
-                port.name(),
-                host.namespace());
+        String script = "ip -n $0 link add $1 up type veth peer name eth0 netns $2";
+        ExternalCommands.runChecked("sh", "-c", script, router.namespace(), port.name(), host.namespace());
         host.sh("ip link set lo up; ip link set eth0 up");
         addAddress(host, address);
         return host;
@@ -231,10 +202,7 @@ public final class NamespaceNetwork extends TestNetwork {
         return Objects.requireNonNull(ports.get(host), "host belongs to a different network");
     }
 
-    /**
-     * Returns the gateway address that a router presents to its hosts. It differs from the router's own upstream
-     * gateway.
-     */
+    /** Returns the gateway address that a router presents to its hosts, which differs from its own gateway. */
     private String gateway(RouterPort port, boolean v4) {
         return (v4 ? "169.254.%d.1" : "fd00:169:254:%d::1").formatted(port.router() == backbone ? 1 : 2);
     }

@@ -46,18 +46,13 @@ public final class NatRouter {
         this.port = port;
     }
 
-    /**
-     * Enables NAT on a router.
-     *
-     * @param port the internal UDP port under test, which initially maps to the same external port
-     */
+    /** Enables NAT on a router. The UDP port under test initially maps to the same external port. */
     public static NatRouter enable(NamespaceHost router, Mapping mapping, int port) {
         NatRouter nat = new NatRouter(router, port);
         nat.applyRules(mapping);
         return nat;
     }
 
-    /** Sets the port mapping for new connections. */
     private void applyRules(Mapping mapping) {
         String rule =
                 mapping == Mapping.DEPENDENT ? "masquerade fully-random" : "masquerade to :" + (port + portOffset);

@@ -5,20 +5,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * A unique prefix for the names of one test network's namespaces and other resources. It consists of the creating
- * process's PID and a per-process sequence number.
- */
+/** A unique prefix for the names of one test network's resources: its creator's PID and a sequence number. */
 public record TestNetworkId(long pid, int number) {
     private static final AtomicInteger NEXT = new AtomicInteger(1);
     private static final Pattern PATTERN = Pattern.compile("fab([0-9]{1,9})n([0-9]{1,6})");
 
-    /** Returns a new ID for this process. */
     static TestNetworkId next() {
         return new TestNetworkId(ProcessHandle.current().pid(), NEXT.getAndIncrement());
     }
 
-    /** Parses a test network ID, or returns empty if the text is not one. */
     static Optional<TestNetworkId> parse(String text) {
         Matcher matcher = PATTERN.matcher(text);
         return matcher.matches()

@@ -57,8 +57,7 @@ final class TestNetworkRegistry {
         for (TestNetworkId id : ids()) {
             try {
                 List<String> lines = Files.readAllLines(DIRECTORY.resolve(id.toString()));
-                boolean alive = lines.size() == 2 && startTime(id.pid()).equals(Optional.of(lines.get(0)));
-                if (lines.size() == 2 && !alive) {
+                if (lines.size() == 2 && !startTime(id.pid()).equals(Optional.of(lines.get(0)))) {
                     labs.add(new AbandonedLab(id, Path.of(lines.get(1))));
                 }
             } catch (NoSuchFileException e) {

@@ -1,7 +1,4 @@
-/**
- * Test networks built from Linux network namespaces. They are isolated from the host's network and leave nothing
- * behind.
- */
+/** Test networks built from Linux network namespaces, isolated from the host's network. */
 @NullMarked
 package io.wgfabric.simulation.netns;
 

@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest.auth;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.rateLimited;
+
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Rejection.Reason;
@@ -14,7 +16,7 @@ import io.wgfabric.core.crypto.OperatorCredential;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.ratelimit.RateLimiter;
-import io.wgfabric.core.wire.ProblemType;
+import io.wgfabric.manager.rest.auth.WebUiSessionStore.SessionOwner;
 import io.wgfabric.manager.rest.routing.AccessRequirement;
 import io.wgfabric.manager.rest.routing.ApiCaller;
 import io.wgfabric.manager.rest.routing.ProblemDetailsException;
@@ -60,10 +62,7 @@ public final class AuthFilter {
 
     private static final String BEARER_PREFIX = "Bearer ";
 
-    /**
-     * The prefix that distinguishes an OpenID Connect ID token from an operator credential. An ID token starts with a
-     * Base64-encoded JSON object (RFC 7515 section 7.1).
-     */
+    /** Marks an OpenID Connect ID token, which starts with a Base64-encoded JSON object (RFC 7515 section 7.1). */
     private static final String ID_TOKEN_PREFIX = BEARER_PREFIX + "ey";
 
     /** Maximum size of the verified certificate cache. A miss costs one signature check. */
@@ -110,14 +109,11 @@ public final class AuthFilter {
     }
 
     /**
-     * Identifies the caller and applies the request rate limits.
+     * Identifies the sender of a REST request and applies the rate limits.
      *
      * @param chain the client's certificate chain, leaf first; TLS has proved possession of the key
-     * @param authorization the {@code Authorization} header
-     * @param session the session cookie, used only if no credential is presented
-     * @param skipRateLimit whether {@link #rateLimitAnonymous(ApiCaller)} does not apply to this request or is called
-     *     later
-     * @throws ProblemDetailsException if an anonymous caller or a node exceeds its rate limit
+     * @param session the session cookie, used only if there is no {@code Authorization} header
+     * @param skipRateLimit whether {@link #rateLimitAnonymous} does not apply or is called later
      */
     public ApiCaller authenticate(
             X509Certificate @Nullable [] chain,
@@ -132,53 +128,36 @@ public final class AuthFilter {
         if (caller instanceof ApiCaller.Member member
                 && !member.node().isManager()
                 && !nodeLimiter.tryAcquire(member.node().id().text())) {
-            throw new ProblemDetailsException(
-                    429, ProblemType.RATE_LIMITED, "too many requests from this node; retry later");
+            throw rateLimited("too many requests from this node; retry later");
         }
         return caller;
     }
 
     /**
-     * Returns the executor on which to authenticate a request. Requests that may block on the identity provider use a
-     * dedicated pool.
-     *
-     * @throws ProblemDetailsException if the source exceeds its rate limit; an ID token is counted before it is verified
+     * Returns the executor on which to authenticate a request: a dedicated pool if it may block on the identity
+     * provider. An ID token counts toward the rate limit before it is verified.
      */
     public Executor executorFor(@Nullable String authorization, @Nullable String session, String remote) {
         if (authorization != null && authorization.startsWith(ID_TOKEN_PREFIX)) {
             rateLimitAnonymous(new ApiCaller.Anonymous(truncate(remote), null));
             return oidc.executor();
         }
-        return session != null
-                        && sessions.find(session)
-                                .filter(WebUiSessionStore.SessionOwner::mayBlock)
-                                .isPresent()
-                ? oidc.executor()
-                : Runnable::run;
+        Optional<SessionOwner> owner = session == null ? Optional.empty() : sessions.find(session);
+        return owner.filter(SessionOwner::mayBlock).isPresent() ? oidc.executor() : Runnable::run;
     }
 
     private static String truncate(String remote) {
         return remote.length() <= Actor.MAX_LENGTH ? remote : remote.substring(0, Actor.MAX_LENGTH);
     }
 
-    /**
-     * Enforces the rate limit on unauthenticated requests.
-     *
-     * @throws ProblemDetailsException if the caller's address has sent too many unauthenticated requests
-     */
+    /** Rejects an unauthenticated request if its source address has sent too many. */
     public void rateLimitAnonymous(ApiCaller caller) {
-        if (!isAuthenticated(caller) && !anonymousLimiter.tryAcquire(caller.remoteAddress())) {
+        if (caller.id() == null && !anonymousLimiter.tryAcquire(caller.remoteAddress())) {
             rejections.record("any", Reason.TOO_MANY_REQUESTS, caller.remoteAddress());
-            throw new ProblemDetailsException(
-                    429, ProblemType.RATE_LIMITED, "too many unauthenticated requests from your address; retry later");
+            throw rateLimited("too many unauthenticated requests from your address; retry later");
         }
     }
 
-    private static boolean isAuthenticated(ApiCaller caller) {
-        return caller.id() != null;
-    }
-
-    /** Returns the ID of the member that this certificate chain authenticates, if any. */
     public Optional<String> memberId(X509Certificate[] chain) {
         return resolveCaller(chain, null, null, "") instanceof ApiCaller.Member member
                 ? Optional.of(member.node().id().text())
@@ -259,12 +238,7 @@ public final class AuthFilter {
         return node.status().since().isAfter(node.joined()) ? node.status().since() : Instant.EPOCH;
     }
 
-    /**
-     * Checks that the caller may use a route, and records a rejection otherwise.
-     *
-     * @param route a fixed name for the audit log
-     * @throws ProblemDetailsException if the caller is not allowed
-     */
+    /** Rejects and audits a request whose caller may not use the route. */
     public void authorize(Set<AccessRequirement> allowed, ApiCaller caller, @Nullable String pathNode, String route) {
         try {
             AccessRequirement.check(allowed, caller, pathNode);
@@ -279,27 +253,16 @@ public final class AuthFilter {
         rejections.record(route, Reason.NOT_ALLOWED, caller.remoteAddress());
     }
 
-    /**
-     * Enforces the rate limit on write requests.
-     *
-     * @throws ProblemDetailsException if a non-admin operator exceeds the write rate limit
-     */
+    /** Rejects a write request if a non-admin operator has sent too many. */
     public void rateLimitWrite(ApiCaller caller) {
         if (caller instanceof ApiCaller.ApiUser user
                 && user.access() != Operator.AccessLevel.ADMIN
                 && !operatorLimiter.tryAcquire(user.id())) {
-            throw new ProblemDetailsException(
-                    429,
-                    ProblemType.RATE_LIMITED,
-                    "too many changes by this operator; retry later or use an admin credential");
+            throw rateLimited("too many changes by this operator; retry later or use an admin credential");
         }
     }
 
-    /**
-     * Checks that a browser request comes from this manager's web UI.
-     *
-     * @throws ProblemDetailsException if the request may be a cross-site request forgery
-     */
+    /** Rejects and audits a browser request that does not come from this manager's web UI. */
     public void requireSameOrigin(RestExchange exchange, ApiCaller caller, String route) {
         try {
             CsrfGuard.requireSameOrigin(exchange);

@@ -12,21 +12,13 @@ import org.jspecify.annotations.Nullable;
  * also {@code SameSite=Strict}.
  */
 public final class CsrfGuard {
-    /**
-     * The custom HTTP header that marks a request from the web UI; a cross-site form or image cannot send it. Required
-     * for all writes from a browser.
-     */
+    /** The header that the web UI sends with every write request; a cross-site form or image cannot send it. */
     public static final String HEADER = "Fabric-Page";
 
     private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD");
 
     private CsrfGuard() {}
 
-    /**
-     * Checks that a browser request comes from this manager's web UI.
-     *
-     * @throws ProblemDetailsException if the request may be a cross-site request forgery
-     */
     static void requireSameOrigin(RestExchange exchange) {
         if (!isSameOrigin(
                 SAFE_METHODS.contains(exchange.request().method()),
@@ -47,12 +39,7 @@ public final class CsrfGuard {
         return "https://" + String.valueOf(exchange.header("Host")).replaceFirst(":443$", "");
     }
 
-    /**
-     * Returns whether the browser's headers show that a request comes from this manager's origin.
-     *
-     * @param site the {@code Sec-Fetch-Site} header (W3C Fetch Metadata), which scripts cannot set
-     * @param ownOrigin this manager's origin as seen by the client
-     */
+    /** Checks a browser's {@code Origin} header and its {@code Sec-Fetch-Site} header, which scripts cannot set. */
     static boolean isSameOrigin(
             boolean read, @Nullable String header, @Nullable String site, @Nullable String origin, String ownOrigin) {
         boolean siteAllowed = site == null || site.equals("same-origin") || (read && site.equals("none"));

@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest.auth;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.overloaded;
+
 import io.wgfabric.api.Cluster;
 import io.wgfabric.api.Fabric;
 import io.wgfabric.api.security.IdentityProvider;
@@ -16,6 +18,7 @@ import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -39,22 +42,20 @@ public final class OidcAuthenticator implements AutoCloseable {
     public OidcAuthenticator(Fabric fabric, InstantSource clock) {
         this.fabric = fabric;
         this.clock = clock;
+        ThreadFactory threads = task -> {
+            Thread thread = new Thread(task, "fabric-sign-in");
+            thread.setDaemon(true);
+            return thread;
+        };
         executor = new ThreadPoolExecutor(
                 THREADS,
                 THREADS,
                 1,
                 TimeUnit.MINUTES,
                 new ArrayBlockingQueue<>(QUEUE_CAPACITY),
-                task -> {
-                    Thread thread = new Thread(task, "fabric-sign-in");
-                    thread.setDaemon(true);
-                    return thread;
-                },
+                threads,
                 (task, pool) -> {
-                    throw new ProblemDetailsException(
-                            503,
-                            ProblemType.OVERLOADED,
-                            "too many requests are waiting for the identity provider; retry later");
+                    throw overloaded("too many requests are waiting for the identity provider; retry later");
                 });
         executor.allowCoreThreadTimeOut(true);
     }
@@ -99,10 +100,9 @@ public final class OidcAuthenticator implements AutoCloseable {
             throw new SignInRejectedException("ID token of " + claims.name() + " has expired");
         }
         Operator.AccessLevel access = provider.accessLevelFor(claims.groups())
-                .orElseThrow(
-                        () -> new SignInRejectedException(
-                                claims.name()
-                                        + " is in no group that has a role in this cluster; contact the identity provider's administrator"));
+                .orElseThrow(() ->
+                        new SignInRejectedException(claims.name() + " is in no group that has a role in this cluster;"
+                                + " contact the identity provider's administrator"));
         return new ApiCaller.OidcUser(claims.subject(), claims.name(), access, remoteAddress);
     }
 
@@ -112,7 +112,6 @@ public final class OidcAuthenticator implements AutoCloseable {
                 || !now.isBefore(claims.issuedAt().plus(provider.recheck()));
     }
 
-    /** Returns the provider's sign-in URL for this attempt. */
     public URI authorizationUri(OpenIdClient.SignInAttempt attempt) {
         try {
             IdentityProvider provider = requireProvider();
@@ -122,11 +121,7 @@ public final class OidcAuthenticator implements AutoCloseable {
         }
     }
 
-    /**
-     * Completes a sign-in attempt with the authorization code that the browser received.
-     *
-     * @throws ProblemDetailsException if the provider rejects the code or fails, or if the user has no role
-     */
+    /** Completes a browser sign-in by exchanging its authorization code. Fails if the user has no role. */
     public WebUiSessionStore.SessionOwner redeem(OpenIdClient.SignInAttempt attempt, String code) {
         try {
             IdentityProvider provider = requireProvider();
@@ -174,10 +169,7 @@ public final class OidcAuthenticator implements AutoCloseable {
             return true;
         }
 
-        /**
-         * Returns the user's current identity, refreshing the OpenID Connect tokens if necessary. Synchronized because
-         * the provider may accept each refresh token only once.
-         */
+        // Synchronized because the provider may accept each refresh token only once.
         @Override
         public synchronized ApiCaller toCaller(String remoteAddress) {
             try {

@@ -14,11 +14,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 public final class PermissiveClientTrustManager extends X509ExtendedTrustManager {
     private final X509Certificate ca;
 
-    /**
-     * Creates a trust manager that accepts every client.
-     *
-     * @param ca the CA advertised to clients so that they can choose which certificate to present
-     */
+    /** Creates a trust manager that names the given CA to clients, so that they can choose a certificate. */
     public PermissiveClientTrustManager(X509Certificate ca) {
         this.ca = ca;
     }

@@ -20,23 +20,16 @@ import java.util.Optional;
  * Thread-safe.
  */
 public final class WebUiSessionStore {
-    /**
-     * The session cookie name. Browsers accept this prefix only over TLS and only for this host (RFC 6265bis section
-     * 4.1.3.2).
-     */
+    /** The session cookie's name. Its prefix restricts it to TLS and this host (RFC 6265bis section 4.1.3.2). */
     public static final String COOKIE = "__Host-fabric";
 
     public static final Duration IDLE_TIMEOUT = Duration.ofMinutes(30);
 
-    /** Maximum session lifetime, regardless of activity. */
     public static final Duration MAX_LIFETIME = Duration.ofHours(12);
 
     public static final Duration LINK_LIFETIME = Duration.ofMinutes(5);
 
-    /**
-     * The maximum number of web UI sessions per operator or user. Exceeding it evicts that owner's oldest, so one owner
-     * cannot displace others.
-     */
+    /** The maximum number of web UI sessions per operator or user. A further one evicts that owner's oldest. */
     public static final int MAX_PER_OWNER = 8;
 
     /** Maximum sessions in total. Exceeding it evicts the oldest. */
@@ -52,7 +45,6 @@ public final class WebUiSessionStore {
         /** Returns the owner's current identity, or {@link ApiCaller.Anonymous} if the owner has lost access. */
         ApiCaller toCaller(String remoteAddress);
 
-        /** Returns whether {@link #toCaller} may block on a remote call. */
         default boolean mayBlock() {
             return false;
         }
@@ -106,12 +98,12 @@ public final class WebUiSessionStore {
     /** Returns the owner of an unexpired session and resets its idle timeout. */
     synchronized Optional<SessionOwner> find(String secret) {
         Instant now = clock.instant();
-        return Optional.ofNullable(sessions.computeIfPresent(
-                        hash(secret),
-                        (key, session) -> now.isBefore(session.expiresAt())
-                                ? new Session(session.owner(), session.openedAt(), now)
-                                : null))
-                .map(Session::owner);
+        Session renewed = sessions.computeIfPresent(
+                hash(secret),
+                (key, session) -> now.isBefore(session.expiresAt())
+                        ? new Session(session.owner(), session.openedAt(), now)
+                        : null);
+        return Optional.ofNullable(renewed).map(Session::owner);
     }
 
     /** Returns when the session expires unless it is used again. */

@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -42,11 +43,7 @@ final class JsonSchemaGenerator {
         return components;
     }
 
-    /**
-     * Returns the JSON Schema of a Java type.
-     *
-     * @param strict whether unknown fields are rejected, as in requests
-     */
+    /** Returns the JSON Schema of a Java type. A strict schema, as used for requests, rejects unknown fields. */
     ObjectNode of(Type type, boolean strict) {
         if (type instanceof ParameterizedType parameterized && parameterized.getRawType() instanceof Class<?> raw) {
             return ofGeneric(raw, parameterized.getActualTypeArguments(), strict);
@@ -61,8 +58,7 @@ final class JsonSchemaGenerator {
     ObjectNode pageOf(Class<?> itemType) {
         String name = itemType.getSimpleName() + "Page";
         if (!components.containsKey(name)) {
-            ObjectNode schema = recordSchema(Page.class, Map.of("T", itemType), false);
-            components.put(name, schema);
+            components.put(name, recordSchema(Page.class, itemType, false));
         }
         return reference(name);
     }
@@ -145,26 +141,28 @@ final class JsonSchemaGenerator {
                 throw new IllegalStateException("two records are named " + name + "; schema names must be unique");
             }
             names.put(type, name);
-            components.put(name, recordSchema(type == Node.class ? SerializedNode.class : type, Map.of(), strict));
+            components.put(name, recordSchema(type == Node.class ? SerializedNode.class : type, null, strict));
         }
         return reference(name);
     }
 
-    private ObjectNode recordSchema(Class<?> type, Map<String, Class<?>> variables, boolean strict) {
+    private ObjectNode recordSchema(Class<?> type, @Nullable Class<?> pageItemType, boolean strict) {
         ObjectNode schema = node().put("type", "object");
         ObjectNode properties = schema.putObject("properties");
         ArrayNode required = schema.putArray("required");
         for (RecordComponent component : type.getRecordComponents()) {
             boolean isRequired = !component.getAnnotatedType().isAnnotationPresent(Nullable.class);
             if (component.getAccessor().isAnnotationPresent(JsonUnwrapped.class)) {
-                ObjectNode unwrapped = recordSchema(component.getType(), variables, strict);
+                ObjectNode unwrapped = recordSchema(component.getType(), pageItemType, strict);
                 properties.setAll(unwrapped.withObjectProperty("properties"));
                 if (isRequired) {
                     required.addAll(unwrapped.withArrayProperty("required"));
                 }
             } else {
-                properties.set(
-                        component.getName(), of(resolveVariables(component.getGenericType(), variables), strict));
+                ObjectNode property = pageItemType != null && component.getType() == List.class
+                        ? ofGeneric(List.class, new Type[] {pageItemType}, strict)
+                        : of(component.getGenericType(), strict);
+                properties.set(component.getName(), property);
                 if (isRequired) {
                     required.add(component.getName());
                 }
@@ -174,35 +172,6 @@ final class JsonSchemaGenerator {
             schema.put("additionalProperties", false);
         }
         return schema;
-    }
-
-    /** Substitutes the type variable in a type. The only case is the {@code List<T>} of a page. */
-    private static Type resolveVariables(Type type, Map<String, Class<?>> variables) {
-        if (type instanceof ParameterizedType list && list.getActualTypeArguments().length == 1) {
-            Class<?> itemType = variables.get(list.getActualTypeArguments()[0].getTypeName());
-            if (itemType != null) {
-                return new ListType(itemType);
-            }
-        }
-        return type;
-    }
-
-    /** A parameterized {@code List} type, which the reflection API cannot create. */
-    private record ListType(Class<?> itemType) implements ParameterizedType {
-        @Override
-        public Type[] getActualTypeArguments() {
-            return new Type[] {itemType};
-        }
-
-        @Override
-        public Type getRawType() {
-            return java.util.List.class;
-        }
-
-        @Override
-        public @Nullable Type getOwnerType() {
-            return null;
-        }
     }
 
     private static ObjectNode reference(String name) {

@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -28,10 +29,7 @@ public final class OpenApiGenerator {
 
     public static final String PATH = "/openapi.json";
 
-    /**
-     * The name of the OpenAPI extension field that lists the kinds of caller allowed to use a route. Its values are
-     * lower-case {@link AccessRequirement} names, which security schemes cannot express.
-     */
+    /** The OpenAPI extension field that lists who may call a route, as lower-case {@link AccessRequirement} names. */
     public static final String ALLOWED_CALLERS_FIELD = "x-fabric-admits";
 
     private static final Set<AccessRequirement> OPERATOR_ROLES = EnumSet.of(VIEWER, OPERATOR, ADMIN);
@@ -84,10 +82,7 @@ public final class OpenApiGenerator {
     /** Adds the schema of error responses (RFC 9457), listing all problem types as an enum. */
     private void addProblemSchema() {
         schemas.of(ProblemDetails.class, false);
-        ObjectNode problem = schemas.components().get(PROBLEM_SCHEMA);
-        if (problem == null) {
-            throw new IllegalStateException("schema " + PROBLEM_SCHEMA + " was not generated");
-        }
+        ObjectNode problem = Objects.requireNonNull(schemas.components().get(PROBLEM_SCHEMA));
         ArrayNode types = problem.withObjectProperty("properties")
                 .withObjectProperty("type")
                 .putArray("enum");
@@ -106,13 +101,9 @@ public final class OpenApiGenerator {
             addParameter(parameters, query.name(), "query", query.type(), query.description());
         }
         if (route.input().usesIdempotencyKey()) {
-            addParameter(
-                    parameters,
-                    "Idempotency-Key",
-                    "header",
-                    String.class,
-                    "Identifies this change. A retry with the same key returns the original"
-                            + " response; reusing the key for a different change is rejected.");
+            String description = "Identifies this change. A retry with the same key returns the original"
+                    + " response; reusing the key for a different change is rejected.";
+            addParameter(parameters, "Idempotency-Key", "header", String.class, description);
         }
         if (route.input().body() != null) {
             operation

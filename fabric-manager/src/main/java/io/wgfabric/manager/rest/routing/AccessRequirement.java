@@ -20,7 +20,7 @@ public enum AccessRequirement {
     NODE,
     /** Allows an active node to access only its own resource, as named in the request path. */
     ITSELF,
-    /** Allows a node that awaits an operator's approval. If the path names a node, it must be this member. */
+    /** Allows a node that awaits an operator's approval. If the path names a node, it must be the caller. */
     PENDING,
     /** Allows the node named in the request path, whatever its status. */
     LEAVING,
@@ -41,11 +41,6 @@ public enum AccessRequirement {
     /** Any caller that connects from a loopback address. */
     LOOPBACK;
 
-    /**
-     * Returns whether the caller meets this requirement.
-     *
-     * @param pathNode the node ID or name in the request path, or null
-     */
     private boolean allows(ApiCaller caller, @Nullable String pathNode) {
         return switch (this) {
             case ANYONE -> true;
@@ -87,11 +82,7 @@ public enum AccessRequirement {
         }
     }
 
-    /**
-     * Checks that the caller meets at least one of the requirements.
-     *
-     * @throws ProblemDetailsException if the caller meets none of the requirements
-     */
+    /** Rejects a caller that meets none of the requirements. {@code pathNode} is the node that the path names. */
     public static void check(Set<AccessRequirement> allowed, ApiCaller caller, @Nullable String pathNode) {
         if (allowed.stream().noneMatch(requirement -> requirement.allows(caller, pathNode))) {
             throw new ProblemDetailsException(rejection(caller));
@@ -143,7 +134,6 @@ public enum AccessRequirement {
                 "node " + node.name() + " is quarantined: " + node.status().cause());
     }
 
-    /** Returns the message for a node that awaits approval. */
     public static String pendingMessage(Node node) {
         return "node " + node.name() + " is awaiting approval; run: fabric node approve " + node.name();
     }

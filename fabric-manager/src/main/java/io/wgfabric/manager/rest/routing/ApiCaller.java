@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 /** The identity of a request's sender, as determined when the request arrived. */
 public sealed interface ApiCaller {
 
-    /** Returns the caller's IP address. */
     String remoteAddress();
 
     /** Returns the ID of the authenticated node or operator, or null if no valid credential was presented. */
@@ -21,11 +20,7 @@ public sealed interface ApiCaller {
     /** Returns the caller's identity for the audit log. */
     Actor actor();
 
-    /**
-     * A caller with no credential or an invalid one.
-     *
-     * @param reason why the credential was rejected, or null if none was presented
-     */
+    /** A caller without a valid credential. The reason is null if it presented none. */
     record Anonymous(String remoteAddress, @Nullable String reason) implements ApiCaller {
         @Override
         public Actor actor() {
@@ -33,11 +28,7 @@ public sealed interface ApiCaller {
         }
     }
 
-    /**
-     * A cluster member according to the current replicated state; it may be quarantined.
-     *
-     * @param asOf the version of that state, which may lag behind other managers
-     */
+    /** A node that belongs to the cluster, possibly quarantined, in version {@code asOf} of the replicated state. */
     record Member(Node node, StateVersion asOf, String remoteAddress) implements ApiCaller {
         @Override
         public String id() {
@@ -46,18 +37,13 @@ public sealed interface ApiCaller {
 
         @Override
         public Actor actor() {
-            return new Actor(
-                    node.isManager() ? Actor.Kind.MANAGER : Actor.Kind.PEER,
-                    node.id().text(),
-                    remoteAddress);
+            return new Actor(node.isManager() ? Actor.Kind.MANAGER : Actor.Kind.PEER, id(), remoteAddress);
         }
     }
 
     /**
-     * A caller with an authentic certificate for a node that is no longer a member.
-     *
-     * @param cause the reason for the removal, or null if unknown
-     * @param asOf the version of the state that lacks the node; a lagging state may not contain it yet
+     * A caller with an authentic certificate for a node that version {@code asOf} of the state does not contain. Either
+     * the node was removed, or this manager lags behind.
      */
     record RemovedMember(NodeId node, @Nullable String cause, StateVersion asOf, String remoteAddress)
             implements ApiCaller {
@@ -68,11 +54,9 @@ public sealed interface ApiCaller {
     }
 
     /**
-     * A member whose certificate is authentic but outside its validity period. It has either expired recently enough to
-     * be renewed, or is not yet valid because a clock was wrong when it was issued.
+     * A node whose certificate is authentic but has expired recently or is not yet valid.
      *
-     * @param reason the reason, phrased to follow "the certificate"
-     * @param asOf the version of the state from which the node was read
+     * @param reason phrased to follow "the certificate"
      */
     record ExpiredMember(Node node, String reason, StateVersion asOf, String remoteAddress) implements ApiCaller {
         @Override
@@ -91,11 +75,7 @@ public sealed interface ApiCaller {
         Operator.AccessLevel access();
     }
 
-    /**
-     * A user authenticated by the identity provider.
-     *
-     * @param subject the provider's stable ID for the user
-     */
+    /** A user authenticated by the identity provider, whose stable ID for the user is the subject. */
     record OidcUser(String subject, String name, Operator.AccessLevel access, String remoteAddress) implements ApiUser {
         @Override
         public String id() {

@@ -7,12 +7,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The definition of one REST endpoint, used both to serve requests and to generate the OpenAPI document.
- *
- * @param handler invoked only for allowed callers
- * @param summary a one-line description
- */
+/** The definition of one REST endpoint, used both to serve requests and to generate the OpenAPI document. */
 public record ApiRoute(
         String method,
         String path,
@@ -28,12 +23,7 @@ public record ApiRoute(
 
     public static final String JSON = "application/json";
 
-    /**
-     * Describes a route's request.
-     *
-     * @param body the record to which the body is deserialized
-     * @param usesIdempotencyKey whether the request is a write that an {@code Idempotency-Key} makes safe to retry
-     */
+    /** The body type and query parameters of a route, and whether an {@code Idempotency-Key} makes it safe to retry. */
     public record RequestSpec(@Nullable Class<?> body, List<QueryParam> queries, boolean usesIdempotencyKey) {}
 
     /** A query parameter. All query parameters are documented as optional. */
@@ -42,9 +32,6 @@ public record ApiRoute(
     /**
      * Describes a route's response.
      *
-     * @param status the status on success
-     * @param mediaType the media type, or null if there is no body
-     * @param bodyType the record from which a JSON body is serialized
      * @param itemType the item record if the body is a {@link Page}
      * @param errorStatuses error statuses in addition to those derived from the route's other properties
      */
@@ -87,8 +74,7 @@ public record ApiRoute(
     }
 
     /**
-     * Declares that this write route needs no {@code Idempotency-Key} header. Its body has a request ID, or repeating
-     * it is harmless.
+     * Declares that a write needs no {@code Idempotency-Key}: its body has a request ID, or repeating it is harmless.
      */
     public ApiRoute withoutIdempotencyKey() {
         return with(new RequestSpec(input.body, input.queries, false));
@@ -102,23 +88,16 @@ public record ApiRoute(
         return with(new ResponseSpec(status, JSON, bodyType, null, output.errorStatuses));
     }
 
-    /** Declares that the response is a paginated list. */
     public ApiRoute returnsPage(Class<?> itemType) {
         return returnsPage(itemType, 1_000);
     }
 
-    /**
-     * Declares that the response is a paginated list with a custom size limit.
-     *
-     * @param maxLimit the maximum page size
-     */
     public ApiRoute returnsPage(Class<?> itemType, int maxLimit) {
         return with(new ResponseSpec(200, JSON, null, itemType, output.errorStatuses))
                 .query("limit", int.class, "Maximum number of items to return, from 1 to " + maxLimit + ".")
                 .query("after", String.class, "Pagination cursor: the 'next' value of the previous page.");
     }
 
-    /** Declares a non-JSON response. */
     public ApiRoute produces(String mediaType) {
         return with(new ResponseSpec(200, mediaType, null, null, output.errorStatuses));
     }

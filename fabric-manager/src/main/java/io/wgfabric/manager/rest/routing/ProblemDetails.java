@@ -10,6 +10,7 @@ import static io.wgfabric.core.wire.ProblemType.TOO_LARGE;
 import static io.wgfabric.core.wire.ProblemType.TOO_SLOW;
 import static io.wgfabric.core.wire.ProblemType.UNAVAILABLE;
 import static io.wgfabric.core.wire.ProblemType.URI_TOO_LONG;
+import static io.wgfabric.manager.http.RestRequest.MAX_HEADER_BYTES;
 
 import io.wgfabric.api.FabricView;
 import io.wgfabric.api.RejectedException;
@@ -22,7 +23,6 @@ import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.wire.ProblemType;
 import io.wgfabric.manager.http.RequestHandler;
-import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -53,7 +53,6 @@ public record ProblemDetails(
     /** Value of the {@code Retry-After} header, in seconds. */
     public static final String RETRY_AFTER = "1";
 
-    /** The media type of problem responses. */
     public static final String MEDIA_TYPE = "application/problem+json";
 
     public static final String PREFIX = "urn:wgfabric:problem:";
@@ -66,10 +65,7 @@ public record ProblemDetails(
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /**
-     * Returns the problem for a request that the HTTP server itself rejects. A status without a dedicated type is
-     * reported as a malformed request or an internal error.
-     */
+    /** Returns the error response for a request that the HTTP server itself rejects with the given status. */
     public static ProblemDetails ofHttp(int status) {
         return switch (status) {
             case 404 -> of(404, NOT_FOUND, "path not found");
@@ -77,11 +73,7 @@ public record ProblemDetails(
             case 408 -> of(408, TOO_SLOW, "timed out reading the request");
             case 413 -> of(413, TOO_LARGE, "request body must not exceed " + RequestHandler.MAX_BODY_BYTES + " bytes");
             case 414 -> of(414, URI_TOO_LONG, "request path is too long");
-            case 431 ->
-                of(
-                        431,
-                        HEADERS_TOO_LARGE,
-                        "request headers must not exceed " + RestRequest.MAX_HEADER_BYTES + " bytes");
+            case 431 -> of(431, HEADERS_TOO_LARGE, "request headers must not exceed " + MAX_HEADER_BYTES + " bytes");
             case 503 -> of(503, UNAVAILABLE, "manager is temporarily unavailable; retry or try another manager");
             default -> status < 500 ? of(400, Reason.INVALID, "request is malformed or incomplete") : internalError();
         };
@@ -99,10 +91,7 @@ public record ProblemDetails(
         return of(status, reason.slug(), detail, StateVersion.NONE);
     }
 
-    /**
-     * Returns an error response that records the version of the cluster state on which it is based. Other managers may
-     * have a newer state.
-     */
+    /** Returns an error response that names the state version on which it is based, as newer ones may exist. */
     static ProblemDetails asOf(StateVersion version, int status, ProblemType type, String detail) {
         return of(status, type.slug(), detail, version);
     }
@@ -142,24 +131,21 @@ public record ProblemDetails(
 
     private static ProblemDetails of(ReplicatedLogException logException) {
         if (logException.isNoQuorum()) {
-            return of(
-                    503,
-                    NO_MAJORITY,
-                    logException.getMessage()
-                            + "; if the unreachable managers are permanently lost, run: fabric server recover");
+            String remedy = "if the unreachable managers are permanently lost, run: fabric server recover";
+            return of(503, NO_MAJORITY, logException.getMessage() + "; " + remedy);
         }
-        String message = logException.getMessage() == null ? "" : ": " + logException.getMessage();
+        String cause = logException.getMessage() == null ? "" : ": " + logException.getMessage();
         return switch (logException.outcome()) {
             case NOT_APPLIED ->
                 of(
                         503,
                         UNAVAILABLE,
-                        "cannot commit the request right now" + message + "; nothing was changed, retry later");
+                        "cannot commit the request right now" + cause + "; nothing was changed, retry later");
             case UNKNOWN ->
                 of(
                         503,
                         OUTCOME_UNKNOWN,
-                        "request outcome is unknown" + message + "; retry with the same Idempotency-Key");
+                        "request outcome is unknown" + cause + "; retry with the same Idempotency-Key");
         };
     }
 
@@ -182,9 +168,7 @@ public record ProblemDetails(
         };
     }
 
-    /**
-     * Returns a copy with the IDs of unreachable managers replaced by their names, which the Raft log does not know.
-     */
+    /** Returns a copy with manager IDs replaced by their names, which the Raft log does not know. */
     public ProblemDetails withManagerNames(FabricView view) {
         String resolved = detail;
         if (status == 503) {
@@ -199,7 +183,6 @@ public record ProblemDetails(
         return type.substring(PREFIX.length());
     }
 
-    /** Converts this problem to an HTTP response. */
     public RestResponse toResponse() {
         Map<String, String> headers = new LinkedHashMap<>(headers());
         headers.put("Content-Type", MEDIA_TYPE);

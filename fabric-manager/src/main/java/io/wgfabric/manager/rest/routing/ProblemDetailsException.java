@@ -2,6 +2,7 @@ package io.wgfabric.manager.rest.routing;
 
 import io.wgfabric.api.Rejection.Reason;
 import io.wgfabric.core.wire.ProblemType;
+import java.util.function.Supplier;
 
 /** Thrown to reject a REST request with an error response ({@link ProblemDetails}) before it reaches the Raft log. */
 public final class ProblemDetailsException extends RuntimeException {
@@ -20,6 +21,31 @@ public final class ProblemDetailsException extends RuntimeException {
 
     public ProblemDetailsException(int status, Reason reason, String detail) {
         this(ProblemDetails.of(status, reason, detail));
+    }
+
+    public static ProblemDetailsException invalid(String detail) {
+        return new ProblemDetailsException(400, Reason.INVALID, detail);
+    }
+
+    public static ProblemDetailsException rateLimited(String detail) {
+        return new ProblemDetailsException(429, ProblemType.RATE_LIMITED, detail);
+    }
+
+    public static ProblemDetailsException unavailable(String detail) {
+        return new ProblemDetailsException(503, ProblemType.UNAVAILABLE, detail);
+    }
+
+    public static ProblemDetailsException overloaded(String detail) {
+        return new ProblemDetailsException(503, ProblemType.OVERLOADED, detail);
+    }
+
+    /** Runs a parser of client input, and reports its {@link IllegalArgumentException} as an invalid request. */
+    public static <T> T validated(Supplier<T> parser) {
+        try {
+            return parser.get();
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()));
+        }
     }
 
     ProblemDetails problem() {

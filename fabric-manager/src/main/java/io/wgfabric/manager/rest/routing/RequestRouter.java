@@ -9,11 +9,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Matches requests to routes. A trailing slash is ignored, and {@code HEAD} uses the {@code GET} route. Immutable. */
 public final class RequestRouter {
-    /**
-     * A matched route.
-     *
-     * @param parameters the path parameters by name
-     */
     public record RouteMatch(ApiRoute route, Map<String, String> parameters) {}
 
     @SuppressWarnings("ArrayRecordComponent") // never compared

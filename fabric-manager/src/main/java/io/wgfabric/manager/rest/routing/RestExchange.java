@@ -1,19 +1,33 @@
 package io.wgfabric.manager.rest.routing;
 
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.invalid;
+import static io.wgfabric.manager.rest.routing.ProblemDetailsException.overloaded;
+
+import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.security.Actor;
+import io.wgfabric.core.codec.Json;
+import io.wgfabric.core.wire.Page;
 import io.wgfabric.manager.http.RestRequest;
 import io.wgfabric.manager.http.RestResponse;
+import io.wgfabric.manager.rest.routing.RestEndpointHelper.ReadResult;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
 
 /** A routed request and the response being built for it. Used by one thread at a time. */
 public final class RestExchange {
+    private static final int MAX_PAGE_SIZE = 1_000;
+
     private final RestRequest request;
     private final Map<String, String> pathParams;
     private final ApiCaller caller;
@@ -23,11 +37,7 @@ public final class RestExchange {
     private @Nullable Consumer<RestResponse.StreamOutput> stream;
     private CompletionStage<?> completion = CompletableFuture.completedFuture(null);
 
-    /**
-     * Creates an exchange for a routed request.
-     *
-     * @param headers the response headers, which are also sent with an error response
-     */
+    /** Creates an exchange. The given response headers are also sent with an error response. */
     public RestExchange(
             RestRequest request, Map<String, String> pathParams, ApiCaller caller, Map<String, String> headers) {
         this.headers = headers;
@@ -44,6 +54,36 @@ public final class RestExchange {
         return caller;
     }
 
+    public Actor actor() {
+        return caller.actor();
+    }
+
+    /** Returns the request's idempotency key, or a random ID if it has none. */
+    public RequestId requestId() {
+        String key = header("Idempotency-Key");
+        try {
+            return new RequestId(key == null ? UUID.randomUUID().toString() : key);
+        } catch (IllegalArgumentException e) {
+            throw invalid("invalid Idempotency-Key: " + e.getMessage());
+        }
+    }
+
+    public <T> T parseBody(Class<T> type) {
+        if (request.body().length == 0) {
+            throw invalid("request must have a JSON body");
+        }
+        T value;
+        try {
+            value = Json.mapper().readValue(request.body(), type);
+        } catch (JacksonException e) {
+            throw invalid(JsonErrorFormatter.describe(e));
+        }
+        if (value == null) {
+            throw invalid("request body must not be null");
+        }
+        return value;
+    }
+
     public String pathParam(String name) {
         return Objects.requireNonNull(pathParams.get(name), name);
     }
@@ -52,6 +92,54 @@ public final class RestExchange {
     public @Nullable String queryParam(String name) {
         String value = valueOf(name, request.query(), "&");
         return value == null ? null : decode(value);
+    }
+
+    public int numberParam(String name, int defaultValue, int min, int max) {
+        return (int) numberParam(name, (long) defaultValue, min, max);
+    }
+
+    public long numberParam(String name, long defaultValue, long min, long max) {
+        String text = queryParam(name);
+        if (text == null) {
+            return defaultValue;
+        }
+        try {
+            long value = Long.parseLong(text);
+            if (value >= min && value <= max) {
+                return value;
+            }
+        } catch (NumberFormatException e) {
+            throw invalid("query parameter '" + name + "' must be an integer");
+        }
+        throw invalid("query parameter '" + name + "' must be between " + min + " and " + max);
+    }
+
+    public boolean booleanParam(String name) {
+        String text = queryParam(name);
+        if (text == null || text.equals("false")) {
+            return false;
+        }
+        if (text.equals("true") || text.isEmpty()) {
+            return true;
+        }
+        throw invalid("query parameter '" + name + "' must be true or false");
+    }
+
+    /** Returns the page of a list selected by {@code ?limit=} and {@code ?after=}. */
+    public <S, T> Page<T> page(ReadResult read, Stream<S> source, Function<S, String> key, Function<S, T> row) {
+        return page(MAX_PAGE_SIZE, read, source, key, row);
+    }
+
+    public <S, T> Page<T> page(
+            int maxLimit, ReadResult read, Stream<S> source, Function<S, String> key, Function<S, T> row) {
+        int limit = numberParam("limit", maxLimit, 1, maxLimit);
+        String after = queryParam("after");
+        Stream<S> remaining =
+                source.filter(item -> after == null || key.apply(item).compareTo(after) > 0);
+        List<S> candidates = remaining.limit(limit + 1L).toList();
+        List<T> items = candidates.stream().limit(limit).map(row).toList();
+        String next = candidates.size() > limit ? key.apply(candidates.get(limit - 1)) : null;
+        return new Page<>(items, next, read.view().revision(), read.staleFlag());
     }
 
     public @Nullable String cookie(String name) {
@@ -77,17 +165,14 @@ public final class RestExchange {
         try {
             return URLDecoder.decode(escaped, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            throw RestEndpointHelper.invalid(
-                    "invalid percent-encoding in path or query: % must be followed by two hexadecimal digits");
+            throw invalid("invalid percent-encoding in path or query: % must be followed by two hexadecimal digits");
         }
     }
 
-    /** Returns a request header. */
     public @Nullable String header(String name) {
         return request.headers().apply(name);
     }
 
-    /** Sets a response header. */
     public RestExchange header(String name, String value) {
         headers.put(name, value);
         return this;
@@ -96,6 +181,30 @@ public final class RestExchange {
     public RestExchange status(int code) {
         status = code;
         return this;
+    }
+
+    public RestExchange noStore() {
+        return header("Cache-Control", "no-store");
+    }
+
+    /** Sets the response header that tells the client that no quorum has confirmed the data. */
+    public void markStale(boolean stale) {
+        if (stale) {
+            header("Fabric-Stale", "true");
+        }
+    }
+
+    public void sendJson(int code, Object value) {
+        status(code).sendBytes(ApiRoute.JSON, Json.mapper().writeValueAsBytes(value));
+    }
+
+    /** Responds with a body that is buffered until the client has read it. Fails if too much is already buffered. */
+    public void sendBytes(String type, byte[] bytes) {
+        if (!request.connection().tryReserve(bytes.length)) {
+            throw overloaded(
+                    "too many unread responses are buffered for this client; read the earlier responses, then retry");
+        }
+        body(type, bytes);
     }
 
     void body(String type, byte[] bytes) {

@@ -8,10 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Limits the number of open connections, evicting from the client that has the most. When the set is full, the owner
- * with the most connections loses its oldest, so no owner can starve the others. Thread-safe.
- */
+/** Limits the number of open connections by evicting the oldest one of the client that has the most. Thread-safe. */
 public final class FairConnectionLimiter<T> {
     private final int limit;
     private final int perOwnerLimit;
@@ -22,10 +19,8 @@ public final class FairConnectionLimiter<T> {
     /**
      * Creates an empty limiter.
      *
-     * @param limit the maximum number of connections in total
-     * @param perOwnerLimit the maximum number of connections per owner
-     * @param alwaysEvict whether to evict the oldest connection even if every owner has only one. If false, the new
-     *     connection is rejected in that case
+     * @param alwaysEvict whether to evict the oldest connection, or else reject the new one, if every owner has just
+     *     one
      */
     public FairConnectionLimiter(int limit, int perOwnerLimit, boolean alwaysEvict) {
         this.limit = limit;
@@ -33,11 +28,7 @@ public final class FairConnectionLimiter<T> {
         this.alwaysEvict = alwaysEvict;
     }
 
-    /**
-     * Adds a connection, evicting one if a limit is exceeded.
-     *
-     * @return the evicted connection, which may be the new one and is already removed, or null if there was room
-     */
+    /** Adds a connection. If that exceeds a limit, evicts and returns a connection, which may be the new one. */
     public synchronized @Nullable T add(String owner, T connection) {
         Set<T> owned = byOwner.computeIfAbsent(owner, key -> new LinkedHashSet<>());
         owned.add(connection);
@@ -69,7 +60,6 @@ public final class FairConnectionLimiter<T> {
         return oldest;
     }
 
-    /** Returns whether a new connection of this owner would be accepted. */
     public synchronized boolean hasRoom(String owner) {
         return size < limit
                 || alwaysEvict
@@ -81,7 +71,6 @@ public final class FairConnectionLimiter<T> {
         return List.copyOf(byOwner.getOrDefault(owner, Set.of()));
     }
 
-    /** Removes a connection if it is present. */
     public synchronized void remove(String owner, T connection) {
         Set<T> owned = byOwner.get(owner);
         if (owned != null && owned.remove(connection)) {

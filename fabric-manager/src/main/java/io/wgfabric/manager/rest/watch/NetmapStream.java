@@ -11,11 +11,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of the long-lived HTTP response that streams netmap updates to one node. Two slots sit between the
- * publisher and the client, one for the latest netmap update and one for any other message; a new value replaces an
- * unsent one. The stream tracks its position and fetches what follows it when the client is ready, so a slow client
- * uses no extra memory and catches up in as few messages as possible. Non-blocking, with at most one write in progress.
- * Thread-safe.
+ * The server side of the long-lived HTTP response that streams netmap updates to one node. It holds at most one unsent
+ * update and one other unsent message; a new one replaces it. What to send is computed when the client is ready, so a
+ * slow client uses no extra memory and catches up in as few messages as possible. Non-blocking, with at most one write
+ * in progress. Thread-safe.
  */
 public final class NetmapStream {
     /** Maximum bytes per write, so that a slow client that is still reading shows progress. */
@@ -30,7 +29,6 @@ public final class NetmapStream {
     private final LongConsumer onUpdateSent;
     private final Consumer<NetmapStream> onEnd;
 
-    /** The latest update, whether or not it has been sent. */
     private @Nullable NetmapUpdate lastUpdate;
 
     private @Nullable NetmapUpdate pendingUpdate;
@@ -44,7 +42,7 @@ public final class NetmapStream {
     private volatile NetmapUpdate.WatchPosition position;
     private @Nullable ByteBuffer pendingLine;
 
-    /** The line to send first if nothing else is pending; null once anything has been sent. */
+    /** The message that opens the stream if no other is pending; null once anything has been sent. */
     private @Nullable ByteBuffer initialLine;
 
     private @Nullable ByteBuffer current;
@@ -55,12 +53,10 @@ public final class NetmapStream {
     private long progressNanos = System.nanoTime();
 
     /**
-     * Creates a stream.
+     * Opens a netmap stream to a node.
      *
-     * @param position the netmap that the node already has
      * @param expires when the client certificate expires
      * @param caGeneration the generation of the CA that issued the certificate
-     * @param writers the threads that encrypt and send messages
      * @param onUpdateSent receives the nanoseconds from publishing an update until it was fully sent
      * @param onEnd called once when the stream ends, for any reason
      */
@@ -96,7 +92,6 @@ public final class NetmapStream {
         return now.isAfter(expires);
     }
 
-    /** Returns whether the client certificate was issued by a CA older than the given CA version. */
     public boolean isFromRetiredCa(int oldestGeneration) {
         return caGeneration < oldestGeneration;
     }
@@ -127,14 +122,13 @@ public final class NetmapStream {
         writers.execute(this::writeNext);
     }
 
-    /** Discards any unsent update, because the node is not allowed to see it. */
+    /** Discards any unsent netmap update, for a node that is not allowed to see it. */
     public synchronized void retract() {
         pendingUpdate = null;
         pendingSinceNanos = null;
         lastUpdate = null;
     }
 
-    /** Returns the latest update, or null if there has been none. */
     public synchronized @Nullable NetmapUpdate lastUpdate() {
         return lastUpdate;
     }
@@ -156,7 +150,7 @@ public final class NetmapStream {
         writers.execute(this::writeNext);
     }
 
-    /** Queues a line, replacing any unsent one. */
+    /** Queues a JSON line for the client, replacing any unsent one. */
     public void offer(byte[] line) {
         put(line, false);
     }
@@ -267,10 +261,7 @@ public final class NetmapStream {
         }
     }
 
-    /**
-     * Discards the stream's opening message, which is not needed once the next write has been chosen. The caller must
-     * hold the lock.
-     */
+    // The caller must hold the lock.
     private void clearInitialLine() {
         started |= current != null;
         initialLine = null;

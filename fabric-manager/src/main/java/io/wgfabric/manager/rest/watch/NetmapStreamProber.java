@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * whose agent hangs goes offline. Times are monotonic nanoseconds. Thread-safe.
  */
 public final class NetmapStreamProber {
-    /** How long probing continues after a heartbeat. Allows for one lost heartbeat. */
+    /** How long the manager keeps probing a node's stream after a heartbeat. Allows for one lost heartbeat. */
     static final Duration LEASE =
             NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL.multipliedBy(2).plus(NodePresenceTracker.HEARTBEAT_INTERVAL);
 
@@ -21,32 +21,22 @@ public final class NetmapStreamProber {
 
     private final Supplier<BooleanSupplier> sendProbe;
 
-    /** Time of the last heartbeat, or null if it did not request probing. */
+    /** The time of the node's last heartbeat, or null if that did not ask for liveness probes. */
     private @Nullable Long requestedAt;
 
-    /** Time at which the last probe was sent, or null before the first. */
     private @Nullable Long sentAt;
 
     /** Checks whether the last probe was acknowledged; null if no probe is outstanding. */
     private @Nullable BooleanSupplier pendingProbe;
 
-    /** Send time of the last acknowledged probe, or null before the first. */
     private @Nullable Long lastAckedSentAt;
 
-    /**
-     * Creates a prober for one stream.
-     *
-     * @param sendProbe sends a probe; see {@link io.wgfabric.manager.http.RestResponse.StreamOutput#probe}
-     */
     NetmapStreamProber(Supplier<BooleanSupplier> sendProbe) {
         this.sendProbe = sendProbe;
     }
 
     /**
-     * Records a heartbeat from the node.
-     *
-     * @param idle whether the node should go idle
-     * @return whether it may go idle, which requires a recently acknowledged probe
+     * Records a heartbeat and returns whether the node may send fewer: it must ask, and have answered a recent probe.
      */
     public synchronized boolean onHeartbeat(boolean idle, long now) {
         requestedAt = idle ? (Long) now : null;
@@ -54,10 +44,8 @@ public final class NetmapStreamProber {
     }
 
     /**
-     * Checks for an acknowledgment and sends the next probe if it is due. Called by a single thread, a few times per
-     * second.
-     *
-     * @param onAlive receives the age of an acknowledged probe
+     * Passes the age of an acknowledged liveness probe to {@code onAlive}, and sends the next probe if it is due.
+     * Called by a single thread, a few times per second.
      */
     public void tick(long now, Consumer<Duration> onAlive) {
         // Send outside the lock: sending may end the stream, which acquires other locks.

@@ -27,12 +27,7 @@ public final class NetmapUpdate {
         public static final WatchPosition NONE = new WatchPosition(StateVersion.NONE, null);
     }
 
-    /**
-     * One or more consecutive JSON lines of a netmap update stream.
-     *
-     * @param bytes the lines, including terminators; must not be modified
-     * @param position the stream's position after they have been sent
-     */
+    /** JSON lines for a netmap stream, which must not be modified, and the node's netmap version once they are sent. */
     @SuppressWarnings("ArrayRecordComponent")
     record EncodedUpdate(byte[] bytes, WatchPosition position) {}
 
@@ -99,7 +94,6 @@ public final class NetmapUpdate {
         return cached.bytes();
     }
 
-    /** Returns the full netmap, encoding it on first use. */
     private EncodedUpdate encodeFull() {
         EncodedUpdate line = full;
         if (line == null) {
@@ -107,13 +101,11 @@ public final class NetmapUpdate {
                 line = full;
                 if (line == null) {
                     SignedNetmap signed = published.signed();
-                    String text =
-                            Json.mapper().writeValueAsString(new FullNetmapMessage(signed.base(), signed.deltas()))
-                                    + "\n";
-                    line = new EncodedUpdate(
-                            text.getBytes(StandardCharsets.UTF_8),
-                            new WatchPosition(
-                                    published.stateVersion(), published.signer().id()));
+                    String json =
+                            Json.mapper().writeValueAsString(new FullNetmapMessage(signed.base(), signed.deltas()));
+                    WatchPosition position = new WatchPosition(
+                            published.stateVersion(), published.signer().id());
+                    line = new EncodedUpdate((json + "\n").getBytes(StandardCharsets.UTF_8), position);
                     full = line;
                 }
             }
