@@ -1,30 +1,24 @@
 package io.wgfabric.cli;
 
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
-import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.state.FeatureLevels;
+import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
 import io.wgfabric.manager.storage.OperatorFile;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 
 /** Tests the CLI commands for access policies, and for the node names, tags and DNS records that they use. */
-class AccessPolicyCommandTest {
+class AccessPolicyCommandTest extends ClusterTestBase {
     private static final String POLICY = """
             # Only web may connect to db.
             groups:
@@ -38,19 +32,10 @@ class AccessPolicyCommandTest {
                 deny: [tcp/22]
             """;
 
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
     private String run(int expectedExit, String... arguments) {
-        List<String> args = new ArrayList<>(List.of(arguments));
-        args.add("--data");
-        args.add(root.resolve("m1").toString());
-        StringWriter out = new StringWriter();
-        CommandLine commandLine = FabricCommand.commandLine();
-        commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(out, true));
-        assertEquals(expectedExit, commandLine.execute(args.toArray(String[]::new)), out::toString);
-        return out.toString();
+        CapturedCliResult result = CapturedCliResult.executeIn(root.resolve("m1"), arguments);
+        assertExitCode(expectedExit, result);
+        return result.out() + result.err();
     }
 
     private String writePolicy(String text) throws IOException {
@@ -58,97 +43,77 @@ class AccessPolicyCommandTest {
     }
 
     private void join(ManagerServer manager, String name) throws Exception {
-        JoinClient.join(
-                new NodeStore(root.resolve(name)),
-                new JoinClient.JoinOptions(
-                        TestCluster.issueToken(manager, Role.PEER, 1),
-                        Role.PEER,
-                        new NodeName(name),
-                        null,
-                        TestCluster.freePort(),
-                        TestCluster.freePort(),
-                        "127.0.0.1",
-                        null));
+        TestCluster.joinAsPeer(new NodeStore(root.resolve(name)), name, TestCluster.issueToken(manager, Role.PEER, 1));
     }
 
-    /**
-     * Verifies that the CLI adds new managers' addresses to the operator's credential file. The manager that issued the
-     * credential file may be removed later.
-     */
+    /** A credential file must keep working after the manager that issued it is removed. */
     @Test
     void credentialFileLearnsNewManagerAddresses() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer first = cluster.init("m1");
-            Path file = Files.copy(root.resolve("m1/operator.json"), root.resolve("mine.json"));
-            cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
-            assertEquals(1, OperatorFile.read(file).managers().size());
-            await().until(() -> {
-                FabricCommand.commandLine().execute("node", "list", "-o", "json", "--context", file.toString());
-                return OperatorFile.read(file).managers().size() == 2;
-            });
-        }
+        ManagerServer first = cluster.init("m1");
+        Path file = Files.copy(root.resolve("m1/operator.json"), root.resolve("mine.json"));
+        cluster.joinManager("m2", first);
+        assertEquals(1, OperatorFile.read(file).managers().size());
+        await().until(() -> {
+            FabricCommand.commandLine().execute("node", "list", "-o", "json", "--context", file.toString());
+            return OperatorFile.read(file).managers().size() == 2;
+        });
     }
 
     @Test
     void setsTestsExplainsAndRevertsPolicy() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer manager = cluster.init("m1");
-            join(manager, "app-1");
-            join(manager, "db-1");
-            await().until(() -> manager.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
-            assertTrue(run(0, "policy", "explain", "app-1", "db-1", "tcp/22").startsWith("allowed: no access policy"));
+        ManagerServer manager = cluster.init("m1");
+        join(manager, "app-1");
+        join(manager, "db-1");
+        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
+        assertTrue(run(0, "policy", "explain", "app-1", "db-1", "tcp/22").startsWith("allowed: no access policy"));
 
-            assertEquals("Renamed node app-1 to web-1.\n", run(0, "node", "rename", "app-1", "web-1"));
-            assertEquals("Tags of node web-1: ops,web\n", run(0, "node", "tag", "web-1", "+web", "+ops"));
-            assertEquals("Tags of node web-1: web\n", run(0, "node", "tag", "web-1", "-ops"));
-            assertTrue(run(2, "node", "tag", "web-1", "-ops").contains("'ops': use +TAG"));
-            run(0, "node", "tag", "db-1", "+db");
-            assertEquals(
-                    "Readmitted node db-1; it reconnects when its agent runs.\n", run(0, "node", "readmit", "db-1"));
+        assertEquals("Renamed node app-1 to web-1.\n", run(0, "node", "rename", "app-1", "web-1"));
+        assertEquals("Tags of node web-1: ops,web\n", run(0, "node", "tag", "web-1", "+web", "+ops"));
+        assertEquals("Tags of node web-1: web\n", run(0, "node", "tag", "web-1", "-ops"));
+        assertTrue(run(2, "node", "tag", "web-1", "-ops").contains("'ops': use +TAG"));
+        run(0, "node", "tag", "db-1", "+db");
+        assertEquals("Readmitted node db-1; it reconnects when its agent runs.\n", run(0, "node", "readmit", "db-1"));
 
-            String testOutput = run(0, "policy", "test", writePolicy(POLICY));
-            assertTrue(
-                    testOutput.startsWith("The policy is valid: 1 rule, 1 test passed.\nAccess is reduced for 6 of 6"),
-                    testOutput);
-            run(0, "policy", "set", writePolicy(POLICY));
-            assertEquals(
-                    "allowed: rule 1 allows it: from [tag:web] to [db] on [tcp/5432]\n",
-                    run(0, "policy", "explain", "web-1", "db-1", "tcp/5432"));
-            assertEquals(
-                    "denied: no rule allows tcp/22 from web-1 to db-1\n",
-                    run(0, "policy", "explain", "web-1", "db-1", "tcp/22"));
+        String testOutput = run(0, "policy", "test", writePolicy(POLICY));
+        assertTrue(
+                testOutput.startsWith("The policy is valid: 1 rule, 1 test passed.\nAccess is reduced for 6 of 6"),
+                testOutput);
+        run(0, "policy", "set", writePolicy(POLICY));
+        assertEquals(
+                "allowed: rule 1 allows it: from [tag:web] to [db] on [tcp/5432]\n",
+                run(0, "policy", "explain", "web-1", "db-1", "tcp/5432"));
+        assertEquals(
+                "denied: no rule allows tcp/22 from web-1 to db-1\n",
+                run(0, "policy", "explain", "web-1", "db-1", "tcp/22"));
 
-            String showOutput = run(0, "policy", "show");
-            assertTrue(showOutput.startsWith("# version 1, set by admin at "), showOutput);
-            run(0, "policy", "set", writePolicy(showOutput));
-            assertTrue(
-                    run(0, "policy", "history").contains("\n2 "),
-                    "'policy set' should accept the output of 'policy show'");
+        String showOutput = run(0, "policy", "show");
+        assertTrue(showOutput.startsWith("# version 1, set by admin at "), showOutput);
+        run(0, "policy", "set", writePolicy(showOutput));
+        assertTrue(
+                run(0, "policy", "history").contains("\n2 "), "'policy set' should accept the output of 'policy show'");
 
-            String rejection = run(1, "policy", "set", writePolicy(POLICY.replace("tcp/22", "tcp/5432")));
-            assertTrue(rejection.contains("test 1 failed: tag:web can reach db on tcp/5432"), rejection);
-            run(1, "policy", "test", writePolicy(POLICY.replace("tcp/22", "tcp/5432")));
-            String unknownFieldError =
-                    run(2, "policy", "set", writePolicy("rules: [{from: [web], to: ['*'], port: [tcp/22]}]"));
-            assertTrue(unknownFieldError.contains("port"), unknownFieldError);
-            assertTrue(run(2, "policy", "set", writePolicy("rules: [")).contains("policy.yaml, line 1"));
+        String rejection = run(1, "policy", "set", writePolicy(POLICY.replace("tcp/22", "tcp/5432")));
+        assertTrue(rejection.contains("test 1 failed: tag:web can reach db on tcp/5432"), rejection);
+        run(1, "policy", "test", writePolicy(POLICY.replace("tcp/22", "tcp/5432")));
+        String unknownFieldError =
+                run(2, "policy", "set", writePolicy("rules: [{from: [web], to: ['*'], port: [tcp/22]}]"));
+        assertTrue(unknownFieldError.contains("port"), unknownFieldError);
+        assertTrue(run(2, "policy", "set", writePolicy("rules: [")).contains("policy.yaml, line 1"));
 
-            assertTrue(run(0, "policy", "revert", "0").startsWith("Removed the policy"));
-            assertTrue(run(0, "policy", "revert").startsWith("Restored policy version 2:"));
-            assertTrue(run(0, "audit").contains("set-policy"));
+        assertTrue(run(0, "policy", "revert", "0").startsWith("Removed the policy"));
+        assertTrue(run(0, "policy", "revert").startsWith("Restored policy version 2:"));
+        assertTrue(run(0, "audit").contains("set-policy"));
 
-            assertEquals(
-                    "db.fabric.internal resolves to 10.1.2.3 on all nodes.\n",
-                    run(0, "dns", "add", "db", "A", "10.1.2.3"));
-            assertTrue(run(1, "dns", "add", "db-1", "A", "10.1.2.3").contains("belongs to node"));
-            assertTrue(run(2, "dns", "add", "www", "A", "web-1").contains("of type CNAME"));
-            run(0, "dns", "add", "www", "CNAME", "web-1");
-            assertTrue(run(1, "node", "rename", "db-1", "www").contains("is used by a DNS record"));
-            assertEquals("corp.example\n", run(0, "dns", "domain", "corp.example"));
-            String names = run(0, "dns", "list");
-            assertTrue(names.contains("www.corp.example") && names.contains("web-1.corp.example"), names);
-            run(0, "dns", "remove", "db");
-            assertTrue(run(1, "dns", "remove", "db").contains("DNS record db not found"));
-        }
+        assertEquals(
+                "db.fabric.internal resolves to 10.1.2.3 on all nodes.\n", run(0, "dns", "add", "db", "A", "10.1.2.3"));
+        assertTrue(run(1, "dns", "add", "db-1", "A", "10.1.2.3").contains("belongs to node"));
+        assertTrue(run(2, "dns", "add", "www", "A", "web-1").contains("of type CNAME"));
+        run(0, "dns", "add", "www", "CNAME", "web-1");
+        assertTrue(run(1, "node", "rename", "db-1", "www").contains("is used by a DNS record"));
+        assertEquals("corp.example\n", run(0, "dns", "domain", "corp.example"));
+        String names = run(0, "dns", "list");
+        assertTrue(names.contains("www.corp.example") && names.contains("web-1.corp.example"), names);
+        run(0, "dns", "remove", "db");
+        assertTrue(run(1, "dns", "remove", "db").contains("DNS record db not found"));
     }
 }

@@ -1,5 +1,6 @@
 package io.wgfabric.cli;
 
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -21,57 +22,39 @@ import io.wgfabric.api.security.Operator;
 import io.wgfabric.cli.admin.ClusterConfig;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.wire.ApiRequests;
+import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
-import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code fabric apply} against real managers, using the example in docs/APPLY.md and variations of it. */
-class ApplyCommandTest {
+class ApplyCommandTest extends ClusterTestBase {
     private static final String NO_CHANGES = "No changes.\n";
-
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
-    @SuppressWarnings("NullAway.Init")
-    private TestCluster clusters;
 
     private String example = "";
 
     @BeforeEach
     void setUp() throws IOException {
-        clusters = new TestCluster(root);
         example = Files.readString(Path.of("../docs/APPLY.md")).split("```(yaml)?\n", -1)[1];
     }
 
-    @AfterEach
-    void tearDown() {
-        clusters.close();
-    }
-
     private ManagerServer bootstrap(String name) throws IOException {
-        ManagerServer manager = clusters.init(name);
-        await().until(() -> manager.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
+        ManagerServer manager = cluster.init(name);
+        await().until(() -> featureLevel(manager) == FeatureLevels.LATEST);
         return manager;
     }
 
     private String run(ManagerServer manager, int expectedExit, String... arguments) {
-        List<String> args = new ArrayList<>(List.of(arguments));
-        args.addAll(List.of(
-                "--data", clusters.dataDirectory(manager.settings().name()).toString()));
-        CapturedCliResult result = CapturedCliResult.execute(args.toArray(String[]::new));
-        assertEquals(expectedExit, result.exitCode(), result::toString);
+        Path data = cluster.dataDirectory(manager.settings().name());
+        CapturedCliResult result = CapturedCliResult.executeIn(data, arguments);
+        assertExitCode(expectedExit, result);
         return result.out() + result.err();
     }
 
@@ -80,13 +63,8 @@ class ApplyCommandTest {
     }
 
     private String apply(ManagerServer manager, int expectedExit, String text) throws IOException {
-        return run(
-                manager,
-                expectedExit,
-                "apply",
-                writeConfig(text),
-                "--secrets",
-                secretsDir(manager).toString());
+        String secrets = secretsDir(manager).toString();
+        return run(manager, expectedExit, "apply", writeConfig(text), "--secrets", secrets);
     }
 
     private Path secretsDir(ManagerServer manager) {
@@ -99,27 +77,17 @@ class ApplyCommandTest {
                 store,
                 new JoinClient.JoinOptions(
                         token, Role.PEER, new NodeName(name), null, 51_820, 51_821, "127.0.0.1", null));
-        NodeClientFactory.of(store)
-                .call(
-                        "PUT",
-                        "/v1/nodes/" + name + "/offered-routes",
-                        new ApiRequests.SetRoutesRequest(
-                                Stream.of(advertised).map(Prefix::parse).toList()),
-                        String.class);
+        List<Prefix> routes = Stream.of(advertised).map(Prefix::parse).toList();
+        String path = "/v1/nodes/" + name + "/offered-routes";
+        NodeClientFactory.of(store).call("PUT", path, new ApiRequests.SetRoutesRequest(routes), String.class);
     }
 
-    /** Applies a file, joins the example's nodes with the token that it created, and applies it again. */
+    /** Applies a cluster configuration, joins two nodes with the token that it creates, and applies it again. */
     private void provision(ManagerServer manager, String text) throws IOException {
         String output = apply(manager, 0, text);
         assertTrue(output.contains("! node gw-1 has not joined yet\n"), output);
-        String token = Files.readString(secretsDir(manager)
-                        .resolve(manager.fabric()
-                                        .view()
-                                        .tokens()
-                                        .iterator()
-                                        .next()
-                                        .id() + ".token"))
-                .strip();
+        String tokenFile = view(manager).tokens().iterator().next().id() + ".token";
+        String token = Files.readString(secretsDir(manager).resolve(tokenFile)).strip();
         assertFalse(output.contains(token));
         join(manager, "gw-1", token, "192.168.7.0/24", "10.0.0.0/16");
         join(manager, "db-1", token, "192.168.7.0/24");
@@ -129,26 +97,21 @@ class ApplyCommandTest {
     @Test
     void applyIsIdempotentAndExportRoundTrips() throws IOException {
         ManagerServer first = bootstrap("m1");
-        Revision before = first.fabric().view().revision();
+        Revision before = view(first).revision();
         assertTrue(
                 run(first, 0, "apply", writeConfig(example), "--dry-run").endsWith("planned; nothing was changed.\n"));
-        assertEquals(before, first.fabric().view().revision());
+        assertEquals(before, view(first).revision());
 
         provision(first, example);
-        Revision after = first.fabric().view().revision();
+        Revision after = view(first).revision();
         assertEquals(NO_CHANGES, apply(first, 0, example));
         String exported = run(first, 0, "export");
         assertEquals(NO_CHANGES, apply(first, 0, exported));
-        assertEquals(after, first.fabric().view().revision());
+        assertEquals(after, view(first).revision());
         assertEquals(
                 ClusterConfig.read(Path.of(writeConfig(example))), ClusterConfig.read(Path.of(writeConfig(exported))));
-        assertEquals(
-                0,
-                CapturedCliResult.execute(
-                                "status",
-                                "--context",
-                                secretsDir(first).resolve("grafana.json").toString())
-                        .exitCode());
+        String grafanaFile = secretsDir(first).resolve("grafana.json").toString();
+        assertExitCode(0, CapturedCliResult.execute("status", "--context", grafanaFile));
 
         ManagerServer second = bootstrap("other");
         provision(second, exported);
@@ -173,22 +136,22 @@ class ApplyCommandTest {
 
         assertTrue(plan.contains("~ node gw-1: routes []\n~ node db-1: routes [192.168.7.0/24]\n"), plan);
         assertEquals(NO_CHANGES, apply(manager, 0, reduced));
-        FabricView view = manager.fabric().view();
-        Cluster cluster = view.cluster().orElseThrow();
+        FabricView view = view(manager);
+        Cluster state = view.cluster().orElseThrow();
         assertEquals(
                 List.of("admin"), view.operators().stream().map(Operator::name).toList());
-        assertEquals(Optional.empty(), cluster.accessPolicy());
+        assertEquals(Optional.empty(), state.accessPolicy());
         assertEquals(
                 new DnsSettings("fabric.internal", List.of(new DnsRecord(new NodeName("db"), "10.0.0.98"))),
-                cluster.dns());
+                state.dns());
         assertTrue(view.tokens().stream().allMatch(token -> token.revoked() != null));
-        assertEquals(Topology.HUB, cluster.meshSettings().topology());
+        assertEquals(Topology.HUB, state.meshSettings().topology());
     }
 
     @Test
     void invalidFileFailsWithoutChanges() throws IOException {
         ManagerServer manager = bootstrap("m1");
-        Revision before = manager.fabric().view().revision();
+        Revision before = view(manager).revision();
         String pool = "pools: [10.9.0.0/16]\n";
         Map<String, String> invalidConfigs = Map.of(
                 "policy:", "[\"policy\"] has no value",
@@ -207,6 +170,6 @@ class ApplyCommandTest {
                 .contains("test 1 failed"));
         assertTrue(run(manager, 2, "apply", writeConfig(pool + "tokens: [{role: peer}]"))
                 .contains("--secrets DIR"));
-        assertEquals(before, manager.fabric().view().revision());
+        assertEquals(before, view(manager).revision());
     }
 }

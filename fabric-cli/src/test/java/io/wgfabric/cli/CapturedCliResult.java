@@ -1,18 +1,54 @@
 package io.wgfabric.cli;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.wgfabric.core.codec.Json;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.stream.Stream;
 import picocli.CommandLine;
+import tools.jackson.databind.JsonNode;
 
 /** The exit code and output of a CLI command executed in this process. */
 public record CapturedCliResult(int exitCode, String out, String err) {
 
     public static CapturedCliResult execute(String... arguments) {
+        return execute(FabricCommand.commandLine(), arguments);
+    }
+
+    static CapturedCliResult execute(CommandLine commandLine, String... arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        CommandLine commandLine = FabricCommand.commandLine();
         commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
         int exitCode = commandLine.execute(arguments);
         return new CapturedCliResult(exitCode, out.toString(), err.toString());
+    }
+
+    /** Runs a CLI command with {@code --data} set to the given directory. */
+    public static CapturedCliResult executeIn(Path dataDirectory, String... arguments) {
+        return execute(concat(arguments, "--data", dataDirectory.toString()));
+    }
+
+    public static String[] concat(String[] first, String... more) {
+        return Stream.concat(Stream.of(first), Stream.of(more)).toArray(String[]::new);
+    }
+
+    public static void assertExitCode(int expected, CapturedCliResult result) {
+        assertEquals(expected, result.exitCode, result::toString);
+    }
+
+    public JsonNode json() {
+        return Json.mapper().readTree(out);
+    }
+
+    /** Asserts that the command printed a single-line error, and returns it. */
+    String errorLine() {
+        assertEquals(1, err.lines().count(), err);
+        assertTrue(err.startsWith("fabric: "), err);
+        assertFalse(err.contains("Exception"), err);
+        return err.strip();
     }
 }

@@ -2,8 +2,6 @@ package io.wgfabric.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -24,16 +22,6 @@ class CommandTreeTest {
         return extended;
     }
 
-    private static CapturedCliResult run(CommandLine commandLine, String... args) {
-        StringWriter out = new StringWriter();
-        StringWriter err = new StringWriter();
-        int exit = commandLine
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(args);
-        return new CapturedCliResult(exit, out.toString(), err.toString());
-    }
-
     @Test
     void partialTreeGivesSameHelpAndSuggestions() {
         CommandLine fullTree = FabricCommand.commandLine();
@@ -48,7 +36,8 @@ class CommandTreeTest {
 
         for (List<String> invocation : invocations) {
             String[] args = invocation.toArray(String[]::new);
-            assertEquals(run(fullTree, args), run(FabricCommand.commandLine(args), args), invocation.toString());
+            CapturedCliResult partial = CapturedCliResult.execute(FabricCommand.commandLine(args), args);
+            assertEquals(CapturedCliResult.execute(fullTree, args), partial, invocation.toString());
         }
     }
 

@@ -1,27 +1,22 @@
 package io.wgfabric.cli;
 
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.manager.server.TestCluster;
+import io.wgfabric.manager.server.ClusterTestBase;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
 
 @ResourceLock(Resources.SYSTEM_PROPERTIES)
-class ConfirmationPromptTest {
+class ConfirmationPromptTest extends ClusterTestBase {
     private static final InputStream ORIGINAL_STDIN = System.in;
-
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
 
     @AfterEach
     void restoreTerminal() {
@@ -30,7 +25,6 @@ class ConfirmationPromptTest {
         System.setIn(ORIGINAL_STDIN);
     }
 
-    /** Simulates a user typing the text at a terminal. */
     private static void simulateInput(String text) {
         System.setProperty("fabric.terminal", "true");
         System.setProperty("fabric.terminal.in", "true");
@@ -38,54 +32,40 @@ class ConfirmationPromptTest {
     }
 
     private CapturedCliResult run(String... arguments) {
-        String[] args = new String[arguments.length + 2];
-        System.arraycopy(arguments, 0, args, 0, arguments.length);
-        args[arguments.length] = "--data";
-        args[arguments.length + 1] = root.resolve("m1").toString();
-        return CapturedCliResult.execute(args);
+        return CapturedCliResult.executeIn(root.resolve("m1"), arguments);
     }
 
     private String createOperator(String name) {
-        CapturedCliResult result = run(
-                "operator",
-                "create",
-                name,
-                "--role",
-                "viewer",
-                "--out",
-                root.resolve(name + ".json").toString());
-        assertEquals(0, result.exitCode(), result.err());
+        String file = root.resolve(name + ".json").toString();
+        assertExitCode(0, run("operator", "create", name, "--role", "viewer", "--out", file));
         return name;
     }
 
     @Test
     void promptsOnlyOnTerminal() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            cluster.init("m1");
-            String alice = createOperator("alice");
+        cluster.init("m1");
+        String alice = createOperator("alice");
 
-            simulateInput("no\n");
-            CapturedCliResult declined = run("operator", "revoke", alice);
-            assertEquals(1, declined.exitCode());
-            assertEquals(
-                    "Permanently revoke the credential of alice? [y/N] fabric: aborted; nothing was changed",
-                    declined.err().strip());
-            simulateInput("");
-            assertEquals(1, run("operator", "revoke", alice).exitCode(), "end of input must not confirm");
-            assertTrue(run("operator", "list").out().contains("alice"));
+        simulateInput("no\n");
+        CapturedCliResult declined = run("operator", "revoke", alice);
+        assertExitCode(1, declined);
+        assertEquals(
+                "Permanently revoke the credential of alice? [y/N] fabric: aborted; nothing was changed",
+                declined.err().strip());
+        simulateInput("");
+        assertEquals(1, run("operator", "revoke", alice).exitCode(), "end of input must not confirm");
+        assertTrue(run("operator", "list").out().contains("alice"));
 
-            simulateInput("y\n");
-            assertEquals(0, run("operator", "revoke", alice).exitCode());
-            assertFalse(run("operator", "list").out().contains("alice"));
+        simulateInput("y\n");
+        assertExitCode(0, run("operator", "revoke", alice));
+        assertFalse(run("operator", "list").out().contains("alice"));
 
-            simulateInput("");
-            assertEquals(
-                    0, run("operator", "revoke", createOperator("bob"), "--yes").exitCode());
-            System.clearProperty("fabric.terminal.in");
-            CapturedCliResult script = run("operator", "revoke", createOperator("carol"));
-            assertEquals(0, script.exitCode());
-            assertEquals("", script.err());
-        }
+        simulateInput("");
+        assertExitCode(0, run("operator", "revoke", createOperator("bob"), "--yes"));
+        System.clearProperty("fabric.terminal.in");
+        CapturedCliResult script = run("operator", "revoke", createOperator("carol"));
+        assertExitCode(0, script);
+        assertEquals("", script.err());
     }
 
     @Test

@@ -1,10 +1,10 @@
 package io.wgfabric.cli;
 
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
 import java.nio.file.Files;
@@ -24,20 +24,15 @@ class ContextCommandTest {
     private static final String HOME_PROPERTY = "fabric.home";
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private static Path root;
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private Path home;
 
-    @SuppressWarnings("NullAway.Init")
     private static TestCluster clusters;
 
-    @SuppressWarnings("NullAway.Init")
     private static ManagerServer berlinManager;
 
-    @SuppressWarnings("NullAway.Init")
     private static ManagerServer parisManager;
 
     @BeforeAll
@@ -68,18 +63,13 @@ class ContextCommandTest {
 
     private static CapturedCliResult runSuccessfully(String... arguments) {
         CapturedCliResult result = CapturedCliResult.execute(arguments);
-        assertEquals(0, result.exitCode(), result.err());
+        assertExitCode(0, result);
         return result;
     }
 
     private static String respondingManagerId(String... extraArguments) {
-        String[] arguments = new String[extraArguments.length + 3];
-        System.arraycopy(new String[] {"status", "-o", "json"}, 0, arguments, 0, 3);
-        System.arraycopy(extraArguments, 0, arguments, 3, extraArguments.length);
-        return Json.mapper()
-                .readTree(runSuccessfully(arguments).out())
-                .at("/manager/id")
-                .asString();
+        String[] arguments = CapturedCliResult.concat(new String[] {"status", "-o", "json"}, extraArguments);
+        return runSuccessfully(arguments).json().at("/manager/id").asString();
     }
 
     @Test
@@ -130,26 +120,22 @@ class ContextCommandTest {
 
         assertFalse(Files.exists(home.resolve("fabric/contexts/berlin.json")));
         assertEquals("[ ]\n", runSuccessfully("context", "list", "-o", "json").out());
-        assertEquals(1, CapturedCliResult.execute("context", "use", "berlin").exitCode());
+        assertExitCode(1, CapturedCliResult.execute("context", "use", "berlin"));
     }
 
     @Test
     void errorsSuggestNextStep() throws Exception {
         runSuccessfully("context", "add", "berlin", "--file", credentialFile("b1"));
 
-        assertTrue(CapturedCliResult.execute("context", "add", "berlin", "--file", credentialFile("p1"))
-                .err()
-                .contains("'fabric context remove berlin'"));
-        assertEquals(
-                2,
-                CapturedCliResult.execute("context", "add", "../up", "--file", credentialFile("b1"))
-                        .exitCode());
+        assertError("'fabric context remove berlin'", "context", "add", "berlin", "--file", credentialFile("p1"));
+        assertExitCode(2, CapturedCliResult.execute("context", "add", "../up", "--file", credentialFile("b1")));
         Path corrupt = Files.writeString(home.resolve("corrupt.json"), "{");
-        assertTrue(CapturedCliResult.execute("context", "add", "x", "--file", corrupt.toString())
-                .err()
-                .contains("is not a valid operator file"));
-        assertTrue(CapturedCliResult.execute("context", "use", "nowhere")
-                .err()
-                .contains("not found; see 'fabric context list'"));
+        assertError("is not a valid operator file", "context", "add", "x", "--file", corrupt.toString());
+        assertError("not found; see 'fabric context list'", "context", "use", "nowhere");
+    }
+
+    private static void assertError(String text, String... arguments) {
+        String err = CapturedCliResult.execute(arguments).err();
+        assertTrue(err.contains(text), err);
     }
 }

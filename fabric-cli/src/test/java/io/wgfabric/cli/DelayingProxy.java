@@ -1,8 +1,6 @@
 package io.wgfabric.cli;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -13,9 +11,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * A TCP proxy that simulates a busy manager: it accepts connections immediately but forwards them only after a delay.
- */
+/** A TCP proxy that simulates a busy manager by forwarding each connection only after a delay. */
 final class DelayingProxy implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final ScheduledExecutorService scheduler =
@@ -41,7 +37,6 @@ final class DelayingProxy implements AutoCloseable {
         return listener.getLocalPort();
     }
 
-    /** Returns the number of accepted connections. */
     int connections() {
         return connections.get();
     }
@@ -71,9 +66,7 @@ final class DelayingProxy implements AutoCloseable {
     private static void pump(Socket from, Socket to) {
         try (from;
                 to) {
-            InputStream in = from.getInputStream();
-            OutputStream out = to.getOutputStream();
-            in.transferTo(out);
+            from.getInputStream().transferTo(to.getOutputStream());
         } catch (IOException closed) {
             // One side closed its connection, which closes the other too.
         }

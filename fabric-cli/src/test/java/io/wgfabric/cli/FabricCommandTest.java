@@ -1,5 +1,7 @@
 package io.wgfabric.cli;
 
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -24,7 +26,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.LongStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -36,13 +37,10 @@ import tools.jackson.databind.JsonNode;
 
 class FabricCommandTest {
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private static Path root;
 
-    @SuppressWarnings("NullAway.Init")
     private static TestCluster cluster;
 
-    @SuppressWarnings("NullAway.Init")
     private static ManagerServer server;
 
     @BeforeAll
@@ -56,41 +54,19 @@ class FabricCommandTest {
         cluster.close();
     }
 
-    private record ExecutionResult(int exit, String out, String err) {
-        JsonNode json() {
-            return Json.mapper().readTree(out);
-        }
-
-        /** Asserts that the command printed a single-line error, and returns it. */
-        String errorLine() {
-            assertEquals(1, err.lines().count(), err);
-            assertTrue(err.startsWith("fabric: "), err);
-            assertFalse(err.contains("Exception"), err);
-            return err.strip();
-        }
+    private static CapturedCliResult run(String... arguments) {
+        return CapturedCliResult.execute(FabricCommand.commandLine(arguments), arguments);
     }
 
-    private static ExecutionResult run(String... arguments) {
-        StringWriter out = new StringWriter();
-        StringWriter err = new StringWriter();
-        CommandLine commandLine = FabricCommand.commandLine(arguments);
-        commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
-        int exit = commandLine.execute(arguments);
-        return new ExecutionResult(exit, out.toString(), err.toString());
-    }
-
-    /** Runs a command with the admin's credential. */
-    private static ExecutionResult asAdmin(String... arguments) {
-        List<String> args = new ArrayList<>(List.of(arguments));
-        args.add("--context");
-        args.add(cluster.dataDirectory("m1").resolve("operator.json").toString());
-        return run(args.toArray(String[]::new));
+    private static CapturedCliResult asAdmin(String... arguments) {
+        Path file = cluster.dataDirectory("m1").resolve("operator.json");
+        return run(CapturedCliResult.concat(arguments, "--context", file.toString()));
     }
 
     @Test
     void printsVersionAndHelp() {
         assertTrue(run("--version").out().startsWith("fabric "));
-        assertEquals(0, run("--help").exit());
+        assertExitCode(0, run("--help"));
         assertTrue(run("token", "create", "--help").out().contains("fabric token create --role manager"));
     }
 
@@ -121,28 +97,28 @@ class FabricCommandTest {
                 "node quarantine m1"
             })
     void usageErrorPrintsOneLineAndExitsWith2(String arguments) {
-        ExecutionResult result = run(arguments.isEmpty() ? new String[0] : arguments.split(" ", -1));
+        CapturedCliResult result = run(arguments.isEmpty() ? new String[0] : arguments.split(" ", -1));
 
-        assertEquals(2, result.exit(), result.err());
+        assertExitCode(2, result);
         assertTrue(result.errorLine().contains("--help"));
     }
 
     @Test
     void backupIsPrivateVerifiableAndNeverOverwritten() throws Exception {
         Path file = root.resolve("fabric.backup");
-        ExecutionResult backup = asAdmin("backup", file.toString());
+        CapturedCliResult backup = asAdmin("backup", file.toString());
 
-        assertEquals(0, backup.exit(), backup.err());
+        assertExitCode(0, backup);
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
         assertTrue(backup.out().contains("sealing.key"), backup.out());
         String key = cluster.dataDirectory("m1").resolve("sealing.key").toString();
-        ExecutionResult checked = run("restore", file.toString(), "--backup-key", key, "--check");
-        assertEquals(0, checked.exit(), checked.err());
+        CapturedCliResult checked = run("restore", file.toString(), "--backup-key", key, "--check");
+        assertExitCode(0, checked);
         assertTrue(checked.out().contains("Backup verified: cluster "), checked.out());
         assertTrue(asAdmin("backup", file.toString()).errorLine().contains("already exists"));
         Files.write(file, new byte[] {1, 2, 3});
-        ExecutionResult corrupt = run("restore", file.toString(), "--backup-key", key);
-        assertEquals(1, corrupt.exit());
+        CapturedCliResult corrupt = run("restore", file.toString(), "--backup-key", key);
+        assertExitCode(1, corrupt);
         assertTrue(corrupt.errorLine().contains("not a fabric backup file"));
     }
 
@@ -151,17 +127,17 @@ class FabricCommandTest {
         String missingDir = root.resolve("nowhere").toString();
 
         assertTrue(run("peer", "run", "--data", missingDir).errorLine().contains("no joined node found"));
-        ExecutionResult withManager =
+        CapturedCliResult withManager =
                 run("peer", "run", "--data", missingDir, "--manager", "m9.example.net,192.0.2.1:7000");
         assertTrue(withManager.errorLine().contains("no joined node found"));
     }
 
     @Test
     void recoverRejectsRunningManager() {
-        ExecutionResult rejected =
+        CapturedCliResult rejected =
                 run("server", "recover", "--data", cluster.dataDirectory("m1").toString(), "--yes");
 
-        assertEquals(1, rejected.exit());
+        assertExitCode(1, rejected);
         assertTrue(rejected.errorLine().contains("in use by a running manager"));
     }
 
@@ -170,12 +146,12 @@ class FabricCommandTest {
         cluster.init("alone").close();
         String data = cluster.dataDirectory("alone").toString();
 
-        ExecutionResult dryRun = run("server", "recover", "--data", data);
-        ExecutionResult confirmed = run("server", "recover", "--data", data, "--yes", "--reason", "a test");
+        CapturedCliResult dryRun = run("server", "recover", "--data", data);
+        CapturedCliResult confirmed = run("server", "recover", "--data", data, "--yes", "--reason", "a test");
 
-        assertEquals(0, dryRun.exit());
+        assertExitCode(0, dryRun);
         assertTrue(dryRun.out().contains("Nothing was changed."), dryRun.out());
-        assertEquals(0, confirmed.exit(), confirmed.err());
+        assertExitCode(0, confirmed);
         assertTrue(confirmed.out().contains("fabric server run --data " + data), confirmed.out());
     }
 
@@ -183,27 +159,25 @@ class FabricCommandTest {
     void eraseRequiresYesAndStoppedManager() throws Exception {
         Path data = cluster.dataDirectory("erased");
         ManagerServer manager = cluster.init("erased");
-        assertEquals(
-                1, run("server", "erase", "--data", data.toString(), "--yes").exit());
+        assertExitCode(1, run("server", "erase", "--data", data.toString(), "--yes"));
         manager.close();
-        assertEquals(1, run("server", "erase", "--data", data.toString()).exit());
+        assertExitCode(1, run("server", "erase", "--data", data.toString()));
         assertTrue(ManagerServer.exists(data));
 
-        assertEquals(
-                0, run("server", "erase", "--data", data.toString(), "--yes").exit());
+        assertExitCode(0, run("server", "erase", "--data", data.toString(), "--yes"));
 
         assertEquals(List.of(), List.of(Objects.requireNonNull(data.toFile().list())));
     }
 
     @Test
     void createsListsAndRevokesToken() {
-        ExecutionResult created =
+        CapturedCliResult created =
                 asAdmin("token", "create", "--role", "peer", "--ttl", "30m", "--tag", "a", "-o", "json");
-        assertEquals(0, created.exit(), created.err());
+        assertExitCode(0, created);
         String id = created.json().path("id").asString();
 
         assertTrue(asAdmin("token", "list").out().contains(id));
-        assertEquals(0, asAdmin("token", "revoke", id).exit());
+        assertExitCode(0, asAdmin("token", "revoke", id));
         assertEquals(
                 "revoked",
                 asAdmin("token", "show", id, "-o", "json").json().path("state").asString());
@@ -211,7 +185,7 @@ class FabricCommandTest {
 
     @Test
     void tokenCreatePrintsJoinCommand() {
-        ExecutionResult created = asAdmin("token", "create", "--role", "mgmt");
+        CapturedCliResult created = asAdmin("token", "create", "--role", "mgmt");
 
         assertTrue(created.out().contains("    fabric server join --token ey"), created.out());
     }
@@ -246,27 +220,25 @@ class FabricCommandTest {
     void verifiesAuditLogOnlineAndFromExport() throws Exception {
         Path file = root.resolve("audit.jsonl");
 
-        ExecutionResult online = asAdmin("audit", "--verify");
-        assertEquals(0, online.exit(), online.err());
+        CapturedCliResult online = asAdmin("audit", "--verify");
+        assertExitCode(0, online);
         assertTrue(online.out().contains("The chain is complete"), online.out());
-        assertEquals(0, asAdmin("audit", "export", file.toString()).exit());
-        ExecutionResult offline = run("audit", "--verify", "--file", file.toString(), "-o", "json");
-        assertEquals(0, offline.exit(), offline.err());
+        assertExitCode(0, asAdmin("audit", "export", file.toString()));
+        CapturedCliResult offline = run("audit", "--verify", "--file", file.toString(), "-o", "json");
+        assertExitCode(0, offline);
         List<String> lines = Files.readAllLines(file);
         assertEquals(lines.size(), offline.json().path("last").asInt());
 
         List<String> altered = new ArrayList<>(lines);
         altered.set(1, altered.get(1).replace("accepted", "accept3d"));
         Files.write(file, altered);
-        assertTrue(
-                run("audit", "--verify", "--file", file.toString()).errorLine().contains("entry 2 was modified"));
+        String[] verify = {"audit", "--verify", "--file", file.toString()};
+        assertTrue(run(verify).errorLine().contains("entry 2 was modified"));
         Files.write(file, List.of(lines.get(0), lines.get(2)));
-        assertTrue(
-                run("audit", "--verify", "--file", file.toString()).errorLine().contains("audit log has a gap"));
+        assertTrue(run(verify).errorLine().contains("audit log has a gap"));
         Files.write(file, List.of("{"));
-        assertTrue(
-                run("audit", "--verify", "--file", file.toString()).errorLine().contains("line 1"));
-        assertEquals(2, run("audit", "--file", file.toString()).exit());
+        assertTrue(run(verify).errorLine().contains("line 1"));
+        assertExitCode(2, run("audit", "--file", file.toString()));
     }
 
     @Test
@@ -282,9 +254,8 @@ class FabricCommandTest {
         try {
             for (int i = 0; i < 3; i++) {
                 int before = out.toString().split("create-token", -1).length;
-                assertEquals(0, asAdmin("token", "create", "--role", "peer").exit());
-                Awaitility.await()
-                        .atMost(Duration.ofSeconds(60))
+                assertExitCode(0, asAdmin("token", "create", "--role", "peer"));
+                await().atMost(Duration.ofSeconds(60))
                         .until(() -> out.toString().split("create-token", -1).length > before);
             }
         } finally {
@@ -301,9 +272,7 @@ class FabricCommandTest {
 
     @Test
     void authenticatesWithDataDirectory() {
-        assertEquals(
-                0,
-                run("status", "--data", cluster.dataDirectory("m1").toString()).exit());
+        assertExitCode(0, run("status", "--data", cluster.dataDirectory("m1").toString()));
     }
 
     @Test
@@ -314,18 +283,19 @@ class FabricCommandTest {
                 "node quarantine m1 --reason test",
                 "token show t-0123456789abc",
                 "token create --role peer --address 203.0.113.1")) {
-            ExecutionResult result = asAdmin(arguments.split(" ", -1));
+            CapturedCliResult result = asAdmin(arguments.split(" ", -1));
 
-            assertEquals(1, result.exit(), arguments);
+            assertEquals(1, result.exitCode(), arguments);
             assertFalse(result.errorLine().isEmpty());
         }
     }
 
     @Test
     void missingCredentialPrintsOneLineError() {
-        ExecutionResult result = run("status", "--data", root.resolve("nothing").toString());
+        CapturedCliResult result =
+                run("status", "--data", root.resolve("nothing").toString());
 
-        assertEquals(1, result.exit());
+        assertExitCode(1, result);
         assertTrue(result.errorLine().contains("--context"));
     }
 
@@ -335,9 +305,9 @@ class FabricCommandTest {
         Path unreachable = Files.writeString(
                 root.resolve("other.json"), file.replace(":" + server.settings().port(), ":" + TestCluster.freePort()));
 
-        ExecutionResult result = run("status", "--context", unreachable.toString());
+        CapturedCliResult result = run("status", "--context", unreachable.toString());
 
-        assertEquals(1, result.exit());
+        assertExitCode(1, result);
         assertTrue(result.errorLine().contains("cannot reach any manager at 127.0.0.1:"), result.err());
     }
 
@@ -348,9 +318,9 @@ class FabricCommandTest {
         try (DelayingProxy proxy = new DelayingProxy(port, Duration.ofMillis(2_500))) {
             Path slow = Files.writeString(root.resolve("slow.json"), file.replace(":" + port, ":" + proxy.port()));
 
-            ExecutionResult result = run("status", "--context", slow.toString());
+            CapturedCliResult result = run("status", "--context", slow.toString());
 
-            assertEquals(0, result.exit(), result.err());
+            assertExitCode(0, result);
         }
     }
 
@@ -376,9 +346,9 @@ class FabricCommandTest {
     void corruptContextPrintsOneLineError() throws Exception {
         Path corrupt = Files.writeString(root.resolve("corrupt.json"), "{");
 
-        ExecutionResult result = run("status", "--context", corrupt.toString());
+        CapturedCliResult result = run("status", "--context", corrupt.toString());
 
-        assertEquals(1, result.exit());
+        assertExitCode(1, result);
         assertTrue(result.errorLine().contains("is not a valid operator file"));
     }
 
@@ -395,9 +365,9 @@ class FabricCommandTest {
                     "run")) {
                 String command = "server " + arguments + (arguments.equals("run") ? "" : " --advertise 127.0.0.1")
                         + " --no-tunnel --data " + data;
-                ExecutionResult result = run(command.split(" ", -1));
+                CapturedCliResult result = run(command.split(" ", -1));
 
-                assertEquals(1, result.exit(), arguments);
+                assertEquals(1, result.exitCode(), arguments);
                 assertFalse(result.errorLine().isEmpty());
                 assertFalse(Files.exists(Path.of(data)), arguments);
             }
@@ -406,7 +376,7 @@ class FabricCommandTest {
 
     @Test
     void verbosePrintsStackTrace() {
-        ExecutionResult result = asAdmin("--verbose", "node", "show", "nobody");
+        CapturedCliResult result = asAdmin("--verbose", "node", "show", "nobody");
 
         assertTrue(result.err().lines().count() > 1);
     }
@@ -414,34 +384,34 @@ class FabricCommandTest {
     @Test
     void operatorCredentialWorksUntilRevoked() throws Exception {
         String file = root.resolve("alice.json").toString();
-        ExecutionResult created = asAdmin("operator", "create", "alice", "--role", "viewer", "--out", file);
-        assertEquals(0, created.exit(), created.err());
+        CapturedCliResult created = asAdmin("operator", "create", "alice", "--role", "viewer", "--out", file);
+        assertExitCode(0, created);
         assertFalse(created.out().contains("wgfop."), created.out());
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(Path.of(file))));
 
-        assertEquals(0, run("token", "list", "--context", file).exit());
-        ExecutionResult rejected = run("token", "create", "--role", "peer", "--context", file);
-        assertEquals(1, rejected.exit());
+        assertExitCode(0, run("token", "list", "--context", file));
+        CapturedCliResult rejected = run("token", "create", "--role", "peer", "--context", file);
+        assertExitCode(1, rejected);
         assertTrue(rejected.errorLine().contains("permission denied"), rejected.err());
         assertTrue(asAdmin("operator", "list").out().contains("alice"));
 
-        assertEquals(0, asAdmin("operator", "revoke", "alice").exit());
-        ExecutionResult revoked = run("token", "list", "--context", file);
-        assertEquals(1, revoked.exit());
+        assertExitCode(0, asAdmin("operator", "revoke", "alice"));
+        CapturedCliResult revoked = run("token", "list", "--context", file);
+        assertExitCode(1, revoked);
         assertTrue(revoked.errorLine().contains("revoked"), revoked.err());
     }
 
     @Test
     void operatorCreatePrintsCredentialOnceAndNeverOverwrites() throws Exception {
-        ExecutionResult printed = asAdmin("operator", "create", "bob", "--role", "operator", "-o", "json");
-        assertEquals(0, printed.exit(), printed.err());
+        CapturedCliResult printed = asAdmin("operator", "create", "bob", "--role", "operator", "-o", "json");
+        assertExitCode(0, printed);
         assertTrue(printed.json().path("file").path("credential").asString().startsWith("wgfop."));
         assertFalse(asAdmin("operator", "list", "-o", "json").out().contains("wgfop."));
 
         Path occupied = Files.writeString(root.resolve("taken.json"), "mine");
-        ExecutionResult exists =
+        CapturedCliResult exists =
                 asAdmin("operator", "create", "carol", "--role", "admin", "--out", occupied.toString());
-        assertEquals(1, exists.exit());
+        assertExitCode(1, exists);
         assertTrue(exists.errorLine().contains("exists"), exists.err());
         assertEquals("mine", Files.readString(occupied));
         assertFalse(asAdmin("operator", "list").out().contains("carol"));
@@ -449,8 +419,8 @@ class FabricCommandTest {
 
     @Test
     void rejectsRevokingLastAdmin() {
-        ExecutionResult rejected = asAdmin("operator", "revoke", "admin");
-        assertEquals(1, rejected.exit());
+        CapturedCliResult rejected = asAdmin("operator", "revoke", "admin");
+        assertExitCode(1, rejected);
         assertTrue(rejected.errorLine().contains("last admin"), rejected.err());
     }
 }

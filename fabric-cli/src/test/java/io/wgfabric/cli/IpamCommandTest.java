@@ -1,5 +1,6 @@
 package io.wgfabric.cli;
 
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,14 +11,10 @@ import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -25,15 +22,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import picocli.CommandLine;
 import tools.jackson.databind.JsonNode;
 
 class IpamCommandTest {
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private static Path root;
 
-    @SuppressWarnings("NullAway.Init")
     private static TestCluster cluster;
 
     /** The manager's overlay address. The tests use the addresses that follow it. */
@@ -51,29 +45,17 @@ class IpamCommandTest {
         cluster.close();
     }
 
-    private record ExecutionResult(int exit, String out, String err) {}
-
-    private static ExecutionResult run(String... arguments) {
-        List<String> args = new ArrayList<>(List.of("ipam"));
-        args.addAll(List.of(arguments));
-        args.add("--context");
-        args.add(cluster.dataDirectory("m1").resolve("operator.json").toString());
-        StringWriter out = new StringWriter();
-        StringWriter err = new StringWriter();
-        CommandLine commandLine = FabricCommand.commandLine();
-        commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
-        return new ExecutionResult(commandLine.execute(args.toArray(String[]::new)), out.toString(), err.toString());
-    }
-
-    private static JsonNode list() {
-        return Json.mapper().readTree(run("list", "-o", "json").out());
+    private static CapturedCliResult run(String... arguments) {
+        Path file = cluster.dataDirectory("m1").resolve("operator.json");
+        String[] command = CapturedCliResult.concat(new String[] {"ipam"}, arguments);
+        return CapturedCliResult.execute(CapturedCliResult.concat(command, "--context", file.toString()));
     }
 
     @Test
     void reservesAndReleasesAddress() {
         String address = managerAddress.next().next().toString();
-        ExecutionResult reserved = run("reserve", address, "--for", "db-1");
-        assertEquals(0, reserved.exit(), reserved.err());
+        CapturedCliResult reserved = run("reserve", address, "--for", "db-1");
+        assertExitCode(0, reserved);
         assertEquals("Reserved address " + address + " for node db-1.\n", reserved.out());
 
         List<String> lines = run("list").out().lines().toList();
@@ -88,15 +70,15 @@ class IpamCommandTest {
         assertEquals(
                 "Released address " + address + "; it is now free.\n",
                 run("release", address).out());
-        assertEquals(1, run("release", address).exit());
+        assertExitCode(1, run("release", address));
     }
 
     @Test
     void addsAndListsPool() {
-        ExecutionResult added = run("add-pool", "172.31.0.0/24");
+        CapturedCliResult added = run("add-pool", "172.31.0.0/24");
 
         assertEquals("Added pool 172.31.0.0/24 with 254 addresses.\n", added.out(), added.err());
-        JsonNode pools = list().path("pools");
+        JsonNode pools = run("list", "-o", "json").json().path("pools");
         JsonNode last = pools.path(pools.size() - 1);
         assertEquals("172.31.0.0/24", last.path("pool").asString());
         assertEquals(0, last.path("leased").asInt());
@@ -115,9 +97,9 @@ class IpamCommandTest {
         "add-pool 8.8.8.0/24, 1",
     })
     void invalidRequestPrintsOneLineError(String arguments, int exit) {
-        ExecutionResult result = run(arguments.split(" ", -1));
+        CapturedCliResult result = run(arguments.split(" ", -1));
 
-        assertEquals(exit, result.exit(), result.err());
+        assertEquals(exit, result.exitCode(), result.err());
         assertEquals(1, result.err().lines().count(), result.err());
     }
 

@@ -1,5 +1,7 @@
 package io.wgfabric.cli;
 
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -14,11 +16,11 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.logging.JsonLogFormatter;
 import io.wgfabric.core.codec.Json;
+import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -26,17 +28,11 @@ import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-class JsonLoggingTest {
+class JsonLoggingTest extends ClusterTestBase {
     private static final Logger FABRIC_LOGGER = Logger.getLogger("io.wgfabric");
-
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
 
     private final List<String> lines = new CopyOnWriteArrayList<>();
 
@@ -60,6 +56,10 @@ class JsonLoggingTest {
                 .map(line -> Json.mapper().readTree(line))
                 .filter(line -> line.path("message").asString("").contains(text))
                 .toList();
+    }
+
+    private String loggedRequestId(String text) {
+        return recordsContaining(text).get(0).path("request").asString();
     }
 
     private static JoinClient.JoinOptions joinParameters(String token, String name) {
@@ -93,47 +93,36 @@ class JsonLoggingTest {
 
     @Test
     void joinRequestIdMatchesAcrossAgentManagerAndAuditLogs() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer server = cluster.init("m1");
-            String token = TestCluster.issueToken(server, Role.PEER, 1);
-            Level previousLevel = FABRIC_LOGGER.getLevel();
-            FABRIC_LOGGER.setLevel(Level.INFO);
-            FABRIC_LOGGER.addHandler(handler);
-            try {
-                JoinClient.join(new NodeStore(root.resolve("p1")), joinParameters(token, "web-1"));
-                Awaitility.await()
-                        .until(() -> !recordsContaining("web-1) joined").isEmpty()
-                                || !recordsContaining(") joined from").isEmpty());
-                String agentRequestId = recordsContaining("Joined the cluster as web-1")
-                        .get(0)
-                        .path("request")
-                        .asString();
-                String managerRequestId = recordsContaining(") joined from")
-                        .get(0)
-                        .path("request")
-                        .asString();
+        ManagerServer server = cluster.init("m1");
+        String token = TestCluster.issueToken(server, Role.PEER, 1);
+        Level previousLevel = FABRIC_LOGGER.getLevel();
+        FABRIC_LOGGER.setLevel(Level.INFO);
+        FABRIC_LOGGER.addHandler(handler);
+        try {
+            JoinClient.join(new NodeStore(root.resolve("p1")), joinParameters(token, "web-1"));
+            await().until(() -> !recordsContaining("web-1) joined").isEmpty()
+                    || !recordsContaining(") joined from").isEmpty());
+            String agentRequestId = loggedRequestId("Joined the cluster as web-1");
+            String managerRequestId = loggedRequestId(") joined from");
 
-                ControlException rejection = assertThrows(
-                        ControlException.class,
-                        () -> JoinClient.join(new NodeStore(root.resolve("p2")), joinParameters(token, "web-2")));
+            ControlException rejection = assertThrows(
+                    ControlException.class,
+                    () -> JoinClient.join(new NodeStore(root.resolve("p2")), joinParameters(token, "web-2")));
 
-                CapturedCliResult audit = CapturedCliResult.execute(
-                        "audit", "-o", "json", "--data", root.resolve("m1").toString());
-                assertTrue(agentRequestId.startsWith("join:"), agentRequestId);
-                assertEquals(agentRequestId, managerRequestId);
-                assertEquals("accepted", outcome(audit, agentRequestId));
-                assertEquals("token-used-up", outcome(audit, String.valueOf(rejection.request())));
-                assertTrue(lines.stream().noneMatch(line -> line.contains(token)));
-            } finally {
-                FABRIC_LOGGER.removeHandler(handler);
-                FABRIC_LOGGER.setLevel(previousLevel);
-            }
+            CapturedCliResult audit = CapturedCliResult.executeIn(root.resolve("m1"), "audit", "-o", "json");
+            assertTrue(agentRequestId.startsWith("join:"), agentRequestId);
+            assertEquals(agentRequestId, managerRequestId);
+            assertEquals("accepted", outcome(audit, agentRequestId));
+            assertEquals("token-used-up", outcome(audit, String.valueOf(rejection.request())));
+            assertTrue(lines.stream().noneMatch(line -> line.contains(token)));
+        } finally {
+            FABRIC_LOGGER.removeHandler(handler);
+            FABRIC_LOGGER.setLevel(previousLevel);
         }
     }
 
     private static String outcome(CapturedCliResult audit, String requestId) {
-        return Json.mapper()
-                .readTree(audit.out())
+        return audit.json()
                 .valueStream()
                 .filter(entry -> entry.path("request").asString("").equals(requestId))
                 .map(entry -> entry.path("outcome").asString())
@@ -164,13 +153,11 @@ class JsonLoggingTest {
 
     @Test
     void logFormatMustBeTextOrJson() {
-        assertEquals(
-                2,
-                CapturedCliResult.execute("peer", "run", "--log-format", "xml").exitCode());
+        assertExitCode(2, CapturedCliResult.execute("peer", "run", "--log-format", "xml"));
         CapturedCliResult result =
                 CapturedCliResult.execute("peer", "run", "--data", root.toString(), "--log-format", "json");
         ConsoleLogging.configure(Level.INFO, false);
-        assertEquals(1, result.exitCode());
+        assertExitCode(1, result);
         assertEquals("", result.err(), "the error should go to the log instead");
     }
 }

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 class LegacyNamesTest {
-    /** Parses a command line with the partial command tree, as both the CLI and the command server do. */
+    /** Parses a command line while loading only the subcommands that it names, as the CLI does. */
     private static List<CommandLine> parse(String line) {
         String[] arguments = line.split(" ");
         return FabricCommand.commandLine(arguments).parseArgs(arguments).asCommandLineList();

@@ -1,5 +1,6 @@
 package io.wgfabric.cli;
 
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -31,10 +32,7 @@ class ShellCompletionTest {
             printf '%s\\n' "${COMPREPLY[@]}"
             """;
 
-    /**
-     * A script that starts an interactive zsh on a pseudo-terminal, types the input and Tab, and waits for the expected
-     * completions.
-     */
+    /** A script that types some input and Tab into an interactive zsh and waits for the expected completions. */
     private static final String PRESS_TAB_IN_ZSH = """
             zmodload zsh/zpty
             zpty -b shell 'TERM=dumb zsh -f -i'
@@ -48,24 +46,19 @@ class ShellCompletionTest {
     private static final Path ZSH = Path.of("/bin/zsh");
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private Path tempDir;
 
-    @SuppressWarnings("NullAway.Init")
     private Path script;
 
     @BeforeEach
     void writeScript() throws IOException {
         CapturedCliResult result = CapturedCliResult.execute("completion", "bash");
-        assertEquals(0, result.exitCode(), result.err());
+        assertExitCode(0, result);
         script = Files.writeString(tempDir.resolve("fabric"), result.out());
     }
 
     private static String bash(String... arguments) throws Exception {
-        String[] command = new String[arguments.length + 2];
-        command[0] = "bash";
-        command[1] = "--norc";
-        System.arraycopy(arguments, 0, command, 2, arguments.length);
+        String[] command = CapturedCliResult.concat(new String[] {"bash", "--norc"}, arguments);
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         process.getOutputStream().close();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -75,11 +68,7 @@ class ShellCompletionTest {
     }
 
     private List<String> complete(String... words) throws Exception {
-        String[] arguments = new String[words.length + 3];
-        arguments[0] = "-c";
-        arguments[1] = PRESS_TAB;
-        arguments[2] = script.toString();
-        System.arraycopy(words, 0, arguments, 3, words.length);
+        String[] arguments = CapturedCliResult.concat(new String[] {"-c", PRESS_TAB, script.toString()}, words);
         return bash(arguments)
                 .lines()
                 .map(String::strip)
@@ -129,7 +118,7 @@ class ShellCompletionTest {
     @Tag("host")
     void zshCompletesCommandsOptionsAndValues() throws Exception {
         CapturedCliResult result = CapturedCliResult.execute("completion", "zsh");
-        assertEquals(0, result.exitCode(), result.err());
+        assertExitCode(0, result);
         Files.writeString(script, result.out());
         assertTrue(Files.isExecutable(ZSH), ZSH + " not found: install the package zsh");
 
@@ -140,17 +129,9 @@ class ShellCompletionTest {
     }
 
     private void assertZshCompletes(String input, String pattern) throws Exception {
-        List<String> command = List.of(
-                "timeout",
-                "60",
-                ZSH.toString(),
-                "-f",
-                "-c",
-                PRESS_TAB_IN_ZSH,
-                "zsh",
-                script.toString(),
-                input,
-                pattern);
+        String zsh = ZSH.toString();
+        List<String> command =
+                List.of("timeout", "60", zsh, "-f", "-c", PRESS_TAB_IN_ZSH, "zsh", script.toString(), input, pattern);
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD);
         // Keep zsh's completion cache out of the user's home directory.
@@ -161,6 +142,6 @@ class ShellCompletionTest {
 
     @Test
     void rejectsUnsupportedShell() {
-        assertEquals(2, CapturedCliResult.execute("completion", "fish").exitCode());
+        assertExitCode(2, CapturedCliResult.execute("completion", "fish"));
     }
 }

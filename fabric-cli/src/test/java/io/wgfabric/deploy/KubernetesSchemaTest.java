@@ -16,17 +16,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Validates the manifests in {@code deploy/kubernetes} against the Kubernetes schemas and against each other. Requires
- * Node.js, npm and access to the npm registry.
- */
+/** Validates the manifests in {@code deploy/kubernetes}. Requires Node.js, npm and the npm registry. */
 @Timeout(180)
 @Tag("interop")
 class KubernetesSchemaTest {
-    /**
-     * The npm packages that validate the manifests. The first checks types and required fields, the second field names.
-     * Both run on Debian 12's Node.js 18.
-     */
+    /** The npm packages that check the types and the field names in manifests. Both run on Node.js 18. */
     private static final List<String> LIBRARIES = List.of("kubernetes-models@4.5.1", "@kubernetes/client-node@1.4.0");
 
     private static final Path MANIFESTS = Path.of("..", "deploy", "kubernetes");
@@ -114,11 +108,8 @@ class KubernetesSchemaTest {
             String text = Files.readString(file);
             int index = text.indexOf(mutation.from());
             assertTrue(index >= 0, mutation.file() + " does not contain " + mutation.from());
-            Files.writeString(
-                    file,
-                    text.substring(0, index)
-                            + mutation.to()
-                            + text.substring(index + mutation.from().length()));
+            int end = index + mutation.from().length();
+            Files.writeString(file, text.substring(0, index) + mutation.to() + text.substring(end));
             validateCommand.add("damaged-" + i);
         }
         Files.writeString(WORK_DIR.resolve("package.json"), "{\"private\":true}");

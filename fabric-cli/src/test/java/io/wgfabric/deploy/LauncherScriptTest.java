@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the launcher and its development wrapper, using a fake {@code java} that prints its arguments. */
+/** Tests the {@code fabric} launcher scripts with a fake {@code java} that prints its arguments. */
 @Timeout(60)
 class LauncherScriptTest {
     @TempDir

@@ -1,5 +1,6 @@
 package io.wgfabric.deploy;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,16 +12,12 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests {@code deploy/start}, the entry point of containers and systemd units, using a fake {@code fabric} that prints
- * its arguments.
- */
+/** Tests {@code deploy/start}, the entry point of containers and systemd units, with a fake {@code fabric}. */
 @Timeout(60)
 class StartScriptTest {
     private static final Path START_SCRIPT = Path.of("..", "deploy", "start").toAbsolutePath();
@@ -65,13 +62,8 @@ class StartScriptTest {
     }
 
     private Map<String, String> podEnvironment(String name) {
-        return Map.of(
-                "FABRIC_NAME",
-                name,
-                "FABRIC_FOUNDER",
-                "m-0",
-                "FABRIC_TOKEN_FILE",
-                tempDir.resolve("token").toString());
+        String tokenFile = tempDir.resolve("token").toString();
+        return Map.of("FABRIC_NAME", name, "FABRIC_FOUNDER", "m-0", "FABRIC_TOKEN_FILE", tokenFile);
     }
 
     @Test
@@ -85,9 +77,7 @@ class StartScriptTest {
 
         Process joiner = start("manager", podEnvironment("m-1"));
         try {
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(10))
-                    .until(() -> output().contains("waiting for a join token"));
+            await().atMost(Duration.ofSeconds(10)).until(() -> output().contains("waiting for a join token"));
             assertTrue(joiner.isAlive(), "the script must wait instead of bootstrapping a second cluster");
             Path pendingToken = Files.writeString(tempDir.resolve("token.new"), "the-token\n");
             Files.move(pendingToken, tempDir.resolve("token"), StandardCopyOption.ATOMIC_MOVE);
@@ -118,10 +108,7 @@ class StartScriptTest {
         Files.writeString(tempDir.resolve("data").resolve("settings.json"), "{}");
         assertEquals("fabric server run with no token", output("manager", podEnvironment("m-1")));
         Files.writeString(tempDir.resolve("data").resolve("node.json"), "{}");
-        assertEquals(
-                "fabric peer run with no token",
-                output(
-                        "agent",
-                        Map.of("FABRIC_TOKEN_FILE", tempDir.resolve("token").toString())));
+        String tokenFile = tempDir.resolve("token").toString();
+        assertEquals("fabric peer run with no token", output("agent", Map.of("FABRIC_TOKEN_FILE", tokenFile)));
     }
 }

@@ -19,10 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 @Tag("interop")
 class SystemdUnitsTest {
-    /**
-     * The highest {@code systemd-analyze security} exposure score that a unit may have, in tenths. It is documented in
-     * {@code deploy/systemd/README.md}. An unrestricted service scores 100.
-     */
+    /** The highest {@code systemd-analyze security} score allowed, in tenths (see deploy/systemd/README.md). */
     private static final String MAX_EXPOSURE = "27";
 
     private static final Path WORK_DIR = Path.of("target", "systemd");

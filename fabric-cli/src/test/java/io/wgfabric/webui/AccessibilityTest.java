@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
+import io.wgfabric.api.Command;
 import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.codec.Json;
 import java.nio.file.Files;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Tests the web UI's accessibility with axe-core and with keyboard-only navigation. */
 @Timeout(300)
@@ -29,10 +31,8 @@ class AccessibilityTest {
     private static final int MAX_TAB_PRESSES = 40;
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private static Path root;
 
-    @SuppressWarnings("NullAway.Init")
     private static BrowserTestCluster fabric;
 
     @BeforeAll
@@ -41,19 +41,11 @@ class AccessibilityTest {
         fabric = new BrowserTestCluster(
                 root,
                 1,
-                (name, self, other, id) ->
-                        TunnelReport.direct(id, other.equals("p3") || name.equals("p3") ? null : 90L));
+                (name, other, id) -> TunnelReport.direct(id, other.equals("p3") || name.equals("p3") ? null : 90L));
         for (int number = 1; number <= 4; number++) {
             fabric.nodes.join("p" + number, fabric.createToken(1));
         }
-        fabric.submit(new io.wgfabric.api.Command.QuarantineNode(
-                fabric.managers.get(0).fabric().view().nodes().stream()
-                        .filter(node -> node.name().text().equals("p4"))
-                        .findFirst()
-                        .orElseThrow()
-                        .id(),
-                "lost",
-                null));
+        fabric.submit(new Command.QuarantineNode(fabric.nodeId("p4"), "lost", null));
         fabric.setPolicy("{'groups':{'staff':['node:p1']},'rules':[{'from':['staff'],'to':['*'],'ports':['tcp/22']}],"
                 + "'tests':[{'from':'staff','to':'node:p2','allow':['tcp/22']}]}");
     }
@@ -101,7 +93,6 @@ class AccessibilityTest {
         assertAccessible(HeadlessBrowser.DisplayProfile.PHONE);
     }
 
-    /** Verifies that the accessibility checks report deliberately injected violations. */
     @Test
     void detectsInjectedViolations() {
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
@@ -137,11 +128,8 @@ class AccessibilityTest {
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
             Page page = BrowserTestActions.open(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port());
             assertThat(page.getByLabel("Or paste a credential")).isFocused();
-            page.keyboard()
-                    .insertText(Json.mapper()
-                            .readTree(Files.readString(fabric.adminFile()))
-                            .path("credential")
-                            .asString(""));
+            JsonNode adminFile = Json.mapper().readTree(Files.readString(fabric.adminFile()));
+            page.keyboard().insertText(adminFile.path("credential").asString(""));
             page.keyboard().press("Enter");
             assertThat(BrowserTestActions.heading(page, "Overview")).isVisible();
 

@@ -33,15 +33,15 @@ final class BrowserTestActions {
         return page;
     }
 
-    /**
-     * Opens the web UI in a new page and signs in.
-     *
-     * @param file an operator credential file
-     */
     static Page signIn(HeadlessBrowser browser, HeadlessBrowser.DisplayProfile display, int port, Path file) {
         Page page = open(browser, display, port);
         signIn(page, file);
         return page;
+    }
+
+    static Page signInAsAdmin(
+            HeadlessBrowser browser, HeadlessBrowser.DisplayProfile display, BrowserTestCluster fabric) {
+        return signIn(browser, display, fabric.port(), fabric.adminFile());
     }
 
     static void signIn(Page page, Path file) {
@@ -77,7 +77,6 @@ final class BrowserTestActions {
                 AriaRole.BUTTON, new Locator.GetByRoleOptions().setName(name).setExact(true));
     }
 
-    /** Returns the table row that contains the given text. */
     static Locator row(Page page, String text) {
         return page.locator("tbody tr").filter(new Locator.FilterOptions().setHasText(text));
     }

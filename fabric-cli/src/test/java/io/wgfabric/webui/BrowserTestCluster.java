@@ -2,14 +2,14 @@ package io.wgfabric.webui;
 
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.Command;
+import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.RequestId;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Endpoint;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.api.policy.AccessPolicy;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.OperatorCredential;
@@ -29,12 +29,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 
-/**
- * An in-process cluster for browser tests, with real managers (Raft log, REST and TLS) and simulated nodes. No node has
- * a WireGuard interface; the test decides what each one reports about its pairs.
- */
+/** An in-process cluster for browser tests, with real managers and simulated nodes that have no tunnels. */
 final class BrowserTestCluster implements AutoCloseable {
     private static final List<Prefix> POOLS =
             List.of(Prefix.parse("100.64.0.0/10"), Prefix.parse("fd56:98c9:868b::/64"));
@@ -44,7 +40,7 @@ final class BrowserTestCluster implements AutoCloseable {
     final SimulatedNodes nodes;
 
     BrowserTestCluster(Path root, int count) throws IOException {
-        this(root, count, (name, self, other, id) -> TunnelReport.direct(id, 7L));
+        this(root, count, (name, other, id) -> TunnelReport.direct(id, 7L));
     }
 
     BrowserTestCluster(Path root, int count, SimulatedNodes.PairReporter pairReporter) throws IOException {
@@ -60,7 +56,6 @@ final class BrowserTestCluster implements AutoCloseable {
         }
     }
 
-    /** Returns the settings of a manager with its tunnel enabled. */
     private static ServerSettings settings(String name) {
         ServerSettings base = TestCluster.settings(name);
         return new ServerSettings(
@@ -105,7 +100,6 @@ final class BrowserTestCluster implements AutoCloseable {
         return managers.get(0).settings().port();
     }
 
-    /** Returns the admin credential file that the first manager created. */
     Path adminFile() {
         return root.resolve("m1").resolve("operator.json");
     }
@@ -121,19 +115,18 @@ final class BrowserTestCluster implements AutoCloseable {
     }
 
     void submit(Command command) {
-        managers.get(0)
-                .fabric()
-                .submit(Actor.system("test"), new RequestId(UUID.randomUUID().toString()), command)
-                .toCompletableFuture()
-                .join()
-                .orThrow();
+        TestCluster.submit(managers.get(0), command);
     }
 
-    /**
-     * Replaces the cluster's access policy.
-     *
-     * @param json the policy, with single quotes in place of double quotes
-     */
+    FabricView view() {
+        return managers.get(0).fabric().view();
+    }
+
+    NodeId nodeId(String name) {
+        return view().node(new NodeName(name)).orElseThrow().id();
+    }
+
+    /** Replaces the cluster's access policy with the given JSON, in which single quotes stand for double quotes. */
     void setPolicy(String json) {
         submit(new Command.SetPolicy(Json.mapper().readValue(json.replace('\'', '"'), AccessPolicy.class)));
     }

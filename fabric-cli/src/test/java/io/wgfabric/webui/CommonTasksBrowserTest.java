@@ -9,7 +9,6 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import io.wgfabric.api.CreateTokenRequest;
-import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
@@ -44,7 +43,6 @@ class CommonTasksBrowserTest {
               .filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.ariaLabel ?? "the page").join()""";
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private Path root;
 
     @SuppressWarnings("NullAway.Init")
@@ -66,18 +64,13 @@ class CommonTasksBrowserTest {
         BrowserTestActions.button(page.locator("#dialog"), action).click();
     }
 
-    private FabricView state() {
-        return fabric.managers.get(0).fabric().view();
-    }
-
     @Test
     void tasksTakeAtMostThreeClicksAndViewsFitAllWidths() throws Throwable {
         PlaywrightAssertions.setDefaultAssertionTimeout(60_000);
         try (HeadlessBrowser browser = new HeadlessBrowser();
                 BrowserTestCluster started = new BrowserTestCluster(root, 1)) {
             fabric = started;
-            page = BrowserTestActions.signIn(
-                    browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
+            page = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric);
             page.evaluate(CLICK_COUNTER_SCRIPT);
 
             runNodeTasks();
@@ -112,15 +105,8 @@ class CommonTasksBrowserTest {
         runTask("approve a node", () -> {
             CreateTokenRequest request =
                     CreateTokenRequest.builder().needsApproval().build();
-            fabric.nodes.join(
-                    "gw-1",
-                    fabric.managers
-                            .get(0)
-                            .tokens()
-                            .issue(Actor.system("test"), new RequestId("waits"), request)
-                            .toCompletableFuture()
-                            .join()
-                            .text());
+            var issuing = fabric.managers.get(0).tokens().issue(Actor.system("test"), new RequestId("waits"), request);
+            fabric.nodes.join("gw-1", issuing.toCompletableFuture().join().text());
             BrowserTestActions.button(page.locator(".trouble"), "Approve").click();
             confirm("Approve");
             assertThat(page.locator("main")).containsText("All nodes are healthy");
@@ -145,13 +131,14 @@ class CommonTasksBrowserTest {
         runTask("remove a node", () -> {
             BrowserTestActions.button(page.locator(".trouble"), "Remove").click();
             confirm("Remove");
-            page.waitForCondition(() -> state().node(new NodeName("phone-1")).isEmpty());
+            page.waitForCondition(
+                    () -> fabric.view().node(new NodeName("phone-1")).isEmpty());
         });
     }
 
     private void runNetworkTasks() throws Throwable {
         runTask("approve a route", () -> {
-            NodeId router = state().node(new NodeName("gw-1")).orElseThrow().id();
+            NodeId router = fabric.nodeId("gw-1");
             fabric.submit(new InternalCommand.OfferRoutes(router, List.of(Prefix.parse("192.168.7.0/24"))));
             BrowserTestActions.navigate(page, "Routes");
             Locator route = BrowserTestActions.row(page, "192.168.7.0/24");
@@ -182,7 +169,7 @@ class CommonTasksBrowserTest {
             page.getByLabel("Topology").selectOption("hub");
             confirm("Save");
             page.waitForCondition(
-                    () -> state().cluster().orElseThrow().meshSettings().topology() == Topology.HUB);
+                    () -> fabric.view().cluster().orElseThrow().meshSettings().topology() == Topology.HUB);
         });
         runTask("add an operator", () -> {
             BrowserTestActions.navigate(page, "Operators");

@@ -26,16 +26,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Tests that every Grafana dashboard query and alert rule has data when Prometheus scrapes three real managers with the
- * shipped configuration. Requires Debian's {@code prometheus} package.
- */
+/** Tests that every Grafana panel and alert rule has data. Requires the Debian package {@code prometheus}. */
 @Timeout(360)
 @Tag("interop")
 class DashboardQueriesTest {
@@ -48,7 +46,6 @@ class DashboardQueriesTest {
     private final HttpClient http = HttpClient.newHttpClient();
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private Path root;
 
     private int port;
@@ -109,10 +106,8 @@ class DashboardQueriesTest {
         JsonNode dashboard = Json.mapper().readTree(Files.readAllBytes(DEPLOY.resolve("grafana/fabric.json")));
         for (JsonNode panel : dashboard.path("panels")) {
             for (JsonNode target : panel.path("targets")) {
-                queries.add(target.path("expr")
-                        .asString("")
-                        .replace("$job", "fabric")
-                        .replace("$__rate_interval", "10s"));
+                String query = target.path("expr").asString("");
+                queries.add(query.replace("$job", "fabric").replace("$__rate_interval", "10s"));
             }
         }
         assertTrue(queries.size() > 20 && queries.stream().noneMatch(query -> query.contains("$")), queries.toString());
@@ -137,12 +132,12 @@ class DashboardQueriesTest {
         }
     }
 
+    private Stream<JsonNode> alertRules() throws IOException, InterruptedException {
+        return queryApi("rules").at("/groups/0/rules").valueStream();
+    }
+
     private String stateOf(String alert) throws IOException, InterruptedException {
-        return queryApi("rules")
-                .path("groups")
-                .path(0)
-                .path("rules")
-                .valueStream()
+        return alertRules()
                 .filter(rule -> rule.path("name").asString("").equals(alert))
                 .findFirst()
                 .orElseThrow()
@@ -150,7 +145,7 @@ class DashboardQueriesTest {
                 .asString("");
     }
 
-    /** Waits until every query has returned data, while nodes join and one keeps a watch stream open like an agent. */
+    /** Waits until every Prometheus query has returned data, while generating node activity. */
     private void awaitData(BrowserTestCluster fixture, Set<String> queries) throws IOException, InterruptedException {
         String token = fixture.createToken(1000);
         fixture.nodes.join("listener", token);
@@ -173,11 +168,7 @@ class DashboardQueriesTest {
     }
 
     private void assertAlertsWork(BrowserTestCluster fixture) throws IOException, InterruptedException {
-        List<String> unhealthy = queryApi("rules")
-                .path("groups")
-                .path(0)
-                .path("rules")
-                .valueStream()
+        List<String> unhealthy = alertRules()
                 .filter(rule -> !rule.path("health").asString("").equals("ok"))
                 .map(JsonNode::toString)
                 .toList();

@@ -1,5 +1,6 @@
 package io.wgfabric.webui;
 
+import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.BrowserType;
 import com.microsoft.playwright.ConsoleMessage;
@@ -24,17 +25,11 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A headless Chromium driven by Playwright. It uses the system's Chromium and Node.js (Debian's
- * {@code chromium-headless-shell} and {@code nodejs}) instead of Playwright's large bundled copies. Not thread-safe.
- */
+/** A headless Chromium for Playwright, from Debian's {@code chromium-headless-shell} and {@code nodejs}. */
 final class HeadlessBrowser implements AutoCloseable {
     private static final Path CHROMIUM = Path.of("/usr/bin/chromium-headless-shell");
     private static final Path NODE = Path.of("/usr/bin/node");
-    /**
-     * The directory into which this test process unpacks the Playwright driver. Each process has its own, because
-     * unpacking would replace files that another process's driver is loading.
-     */
+    /** Where the Playwright driver is unpacked: one directory per process, so that parallel tests do not clash. */
     private static final Path DRIVER_DIR =
             Path.of("target", "playwright-" + ProcessHandle.current().pid());
 
@@ -45,11 +40,8 @@ final class HeadlessBrowser implements AutoCloseable {
     /** The timeout for browser operations, long enough for a heavily loaded host. */
     private static final double TIMEOUT_MILLIS = 60_000;
 
-    /**
-     * The Chromium instance that all tests in this process share. It exits with the process. Tests share no cookies or
-     * cache.
-     */
-    private static com.microsoft.playwright.@Nullable Browser chromium;
+    /** The Chromium instance that all tests in this process share. It exits with the process. */
+    private static @Nullable Browser chromium;
 
     private final List<BrowserContext> contexts = new ArrayList<>();
 
@@ -63,14 +55,14 @@ final class HeadlessBrowser implements AutoCloseable {
         static final DisplayProfile PHONE = new DisplayProfile(390, 844, false);
     }
 
-    private static com.microsoft.playwright.Browser chromium() {
+    private static Browser chromium() {
         if (chromium == null || !chromium.isConnected()) {
             chromium = launch();
         }
         return chromium;
     }
 
-    private static com.microsoft.playwright.Browser launch() {
+    private static Browser launch() {
         for (Path program : List.of(CHROMIUM, NODE)) {
             if (!Files.isExecutable(program)) {
                 throw new AssertionError("this test requires " + program);
@@ -82,11 +74,9 @@ final class HeadlessBrowser implements AutoCloseable {
         System.setProperty("playwright.cli.dir", DRIVER_DIR.toAbsolutePath().toString());
         Playwright playwright = Playwright.create(new Playwright.CreateOptions()
                 .setEnv(Map.of("PLAYWRIGHT_NODEJS_PATH", NODE.toString(), "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
-        return playwright
-                .chromium()
-                .launch(new BrowserType.LaunchOptions()
-                        .setExecutablePath(CHROMIUM)
-                        .setHeadless(true));
+        var options =
+                new BrowserType.LaunchOptions().setExecutablePath(CHROMIUM).setHeadless(true);
+        return playwright.chromium().launch(options);
     }
 
     private static void unpackDriver() {
@@ -97,11 +87,8 @@ final class HeadlessBrowser implements AutoCloseable {
             try (FileSystem jar = FileSystems.newFileSystem(resource, Map.of());
                     Stream<Path> files = Files.walk(jar.getPath(DRIVER_RESOURCE))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
-                    Path copy = DRIVER_DIR
-                            .resolve("package")
-                            .resolve(jar.getPath(DRIVER_RESOURCE)
-                                    .relativize(file)
-                                    .toString());
+                    Path relative = jar.getPath(DRIVER_RESOURCE).relativize(file);
+                    Path copy = DRIVER_DIR.resolve("package").resolve(relative.toString());
                     Files.createDirectories(Objects.requireNonNull(copy.getParent()));
                     Files.copy(file, copy);
                 }
@@ -113,10 +100,9 @@ final class HeadlessBrowser implements AutoCloseable {
         }
     }
 
-    /** Opens a page in a fresh browser context. */
     Page newPage(DisplayProfile display) {
         BrowserContext context = chromium()
-                .newContext(new com.microsoft.playwright.Browser.NewContextOptions()
+                .newContext(new Browser.NewContextOptions()
                         // The browser does not trust the cluster CA.
                         .setIgnoreHTTPSErrors(true)
                         .setPermissions(List.of("clipboard-read", "clipboard-write"))

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests OIDC sign-in against a real Keycloak, from a browser and from the CLI. Requires {@code -Pkeycloak}. */
@@ -37,20 +38,14 @@ import org.junit.jupiter.api.io.TempDir;
 class KeycloakSignInTest {
     private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(10);
 
-    /**
-     * The extra time allowed for the web UI to notice that its sign-in is no longer accepted. It polls every three
-     * seconds, and the host may be busy.
-     */
+    /** The time that the web UI, which polls every three seconds, may take to notice that its session has ended. */
     private static final Duration UI_POLL_MARGIN = Duration.ofSeconds(6);
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private static Path root;
 
-    @SuppressWarnings("NullAway.Init")
     private static BrowserTestCluster fabric;
 
-    @SuppressWarnings("NullAway.Init")
     private static KeycloakTestServer keycloak;
 
     @BeforeAll
@@ -148,10 +143,7 @@ class KeycloakSignInTest {
         }
     }
 
-    /**
-     * Sends a request to the second manager, with an ID token as the credential. That manager received the sign-in
-     * configuration only through replication.
-     */
+    /** Sends a request with an OIDC ID token to a manager that learned the sign-in settings only through Raft. */
     private static String callSecondManager(String idToken, String method, String path) throws IOException {
         OperatorFile admin = OperatorFile.read(fabric.adminFile());
         List<String> second =
@@ -172,12 +164,8 @@ class KeycloakSignInTest {
     void rejectsForgedForeignAndExpiredTokens() throws Exception {
         String genuine = keycloak.idToken("staff", KeycloakTestServer.CLIENT, "bob");
         assertTrue(callSecondManager(genuine, "GET", "/v1/session").contains("\"access\":\"viewer\""));
-        assertEquals(
-                403,
-                assertThrows(
-                                ControlException.class,
-                                () -> callSecondManager(genuine, "DELETE", "/v1/identity-provider"))
-                        .status());
+        Executable delete = () -> callSecondManager(genuine, "DELETE", "/v1/identity-provider");
+        assertEquals(403, assertThrows(ControlException.class, delete).status());
 
         SignedJWT parsed = SignedJWT.parse(genuine);
         SignedJWT forged = new SignedJWT(parsed.getHeader(), parsed.getJWTClaimsSet());

@@ -1,5 +1,7 @@
 package io.wgfabric.webui;
 
+import static org.awaitility.Awaitility.await;
+
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
@@ -13,7 +15,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.awaitility.Awaitility;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -44,11 +45,7 @@ final class KeycloakTestServer implements AutoCloseable {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final Process process;
 
-    /**
-     * Starts a Keycloak server.
-     *
-     * @param uiPort the port of the manager whose web UI is the redirect target
-     */
+    /** Starts a Keycloak server that redirects signed-in users to the web UI on the given port. */
     KeycloakTestServer(Path logDir, int uiPort) throws IOException {
         Path home =
                 Path.of(Objects.requireNonNull(System.getProperty("keycloak.home"), "this test requires -Pkeycloak"));
@@ -82,8 +79,7 @@ final class KeycloakTestServer implements AutoCloseable {
                         "JAVA_OPTS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms512m -Xmx1g"));
         process = builder.start();
         try {
-            Awaitility.await()
-                    .atMost(Duration.ofMinutes(5))
+            await().atMost(Duration.ofMinutes(5))
                     .until(() -> !process.isAlive() || Files.readString(log).contains("Listening on"));
             if (!process.isAlive()) {
                 throw new IOException("Keycloak exited: " + Files.readString(log));
@@ -113,13 +109,11 @@ final class KeycloakTestServer implements AutoCloseable {
 
     /** Disables a user of the {@code staff} realm through the admin API. */
     void disableUser(String user) throws IOException, InterruptedException {
+        JsonNode adminTokens = requestTokens("master", "admin-cli", "admin");
         send(HttpRequest.newBuilder(URI.create(baseUrl + "/admin/realms/staff/users/staff-" + user))
                 .header(
                         "Authorization",
-                        "Bearer "
-                                + requestTokens("master", "admin-cli", "admin")
-                                        .path("access_token")
-                                        .asString())
+                        "Bearer " + adminTokens.path("access_token").asString())
                 .header("Content-Type", "application/json")
                 .PUT(HttpRequest.BodyPublishers.ofString("{\"enabled\": false}")));
     }

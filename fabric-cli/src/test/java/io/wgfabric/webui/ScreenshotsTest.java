@@ -8,8 +8,6 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.TunnelReport;
 import java.awt.image.BufferedImage;
 import java.awt.image.DataBuffer;
@@ -32,10 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Captures the screenshots for {@code docs/WEB.md} and checks their file size. {@code -Dui.screenshots=DIR} sets the
- * output directory. See {@link BrowserTestCluster} for the cluster that they show.
- */
+/** Captures the screenshots for {@code docs/WEB.md} in the directory set by {@code -Dui.screenshots=DIR}. */
 @Timeout(600)
 @Tag("browser")
 class ScreenshotsTest {
@@ -45,7 +40,6 @@ class ScreenshotsTest {
     private static final int PALETTE_SIZE = 256;
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private Path root;
 
     @BeforeAll
@@ -84,9 +78,7 @@ class ScreenshotsTest {
         }
     }
 
-    /**
-     * Returns a palette of the most frequent colors. The others come from antialiasing and map to the nearest entry.
-     */
+    /** Returns a palette of an image's most frequent colors. */
     private static IndexColorModel palette(BufferedImage image) {
         Map<Integer, Integer> counts = new TreeMap<>();
         for (int rgb : image.getRGB(0, 0, image.getWidth(), image.getHeight(), null, 0, image.getWidth())) {
@@ -100,10 +92,7 @@ class ScreenshotsTest {
         return new IndexColorModel(8, colors.length, colors, 0, false, -1, DataBuffer.TYPE_BYTE);
     }
 
-    /**
-     * Returns a fake tunnel status for two nodes in a mesh of two offices behind NATs. Most traffic between the offices
-     * is relayed by a manager.
-     */
+    /** Returns a fake tunnel status for a mesh of two offices, between which a manager relays most traffic. */
     private static TunnelReport pairReport(String name, String other, NodeId otherId, NodeId relay) {
         boolean involvesManager = name.startsWith("m") || other.startsWith("m");
         boolean differentSites = name.startsWith("berlin") != other.startsWith("berlin");
@@ -128,28 +117,17 @@ class ScreenshotsTest {
         holder[0] = new BrowserTestCluster(
                 Files.createDirectory(root.resolve(name)),
                 managers,
-                (self, selfId, other, otherId) -> holder[0] == null
+                (self, other, otherId) -> holder[0] == null
                         ? TunnelReport.direct(otherId, 1L)
                         : pairReport(self, other, otherId, relay(holder[0])));
         return holder[0];
-    }
-
-    private static NodeId nodeId(BrowserTestCluster fabric, String name) {
-        return fabric.managers
-                .get(0)
-                .fabric()
-                .view()
-                .node(new NodeName(name))
-                .map(Node::id)
-                .orElseThrow();
     }
 
     @Test
     void capturesSmallCluster() throws Exception {
         try (HeadlessBrowser browser = new HeadlessBrowser();
                 BrowserTestCluster fabric = startCluster("few", 3)) {
-            Page page = BrowserTestActions.signIn(
-                    browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
+            Page page = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric);
             assertThat(page.locator("main")).containsText("All nodes are healthy");
             capture(page, "empty");
             for (String name : List.of("berlin-1", "berlin-2", "paris-1")) {
@@ -160,12 +138,10 @@ class ScreenshotsTest {
             BrowserTestActions.navigate(page, "Mesh");
             page.getByLabel("Show pairs for").selectOption("paris-1");
             capture(page, "mesh-6-chosen");
-            Page dark = BrowserTestActions.signIn(
-                    browser, HeadlessBrowser.DisplayProfile.DARK, fabric.port(), fabric.adminFile());
+            Page dark = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.DARK, fabric);
             assertThat(dark.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
             capture(dark, "dark");
-            Page phone = BrowserTestActions.signIn(
-                    browser, HeadlessBrowser.DisplayProfile.PHONE, fabric.port(), fabric.adminFile());
+            Page phone = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.PHONE, fabric);
             assertThat(phone.locator("line.pair.direct, line.pair.relayed")).hasCount(15);
             capture(phone, "phone-mesh");
             BrowserTestActions.navigate(phone, "Nodes");
@@ -189,7 +165,7 @@ class ScreenshotsTest {
             BrowserTestActions.button(page, "Create token").click();
             assertThat(page.locator(".joinline")).isVisible();
             capture(page, "token");
-            fabric.submit(new Command.QuarantineNode(nodeId(fabric, "berlin-2"), "lost laptop", null));
+            fabric.submit(new Command.QuarantineNode(fabric.nodeId("berlin-2"), "lost laptop", null));
             BrowserTestActions.navigate(page, "Nodes");
             assertThat(BrowserTestActions.row(page, "lost laptop")).containsText("quarantined");
             capture(page, "quarantined");
@@ -215,8 +191,7 @@ class ScreenshotsTest {
                 fabric.nodes.join((number <= 60 ? "berlin-" : "paris-") + number, token);
             }
             fabric.nodes.stopHeartbeats("berlin-7");
-            Page page = BrowserTestActions.signIn(
-                    browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
+            Page page = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric);
             assertThat(page.locator("main")).containsText("berlin-7 went offline");
             capture(page, "overview-100");
             BrowserTestActions.navigate(page, "Mesh");

@@ -1,13 +1,10 @@
 package io.wgfabric.webui;
 
-import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.TunnelReport;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.wire.BuildVersion;
@@ -28,10 +25,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Simulated nodes without WireGuard interfaces. They join normally, with a token and their own certificate, and send
- * heartbeats whose pair reports the test controls.
- */
+/** Simulated nodes without WireGuard interfaces, which join normally and report tunnels as the test dictates. */
 final class SimulatedNodes implements AutoCloseable {
     private static final String BACKEND = "kernel 6.1";
     private static final long MEGABYTE = 1_000_000;
@@ -41,10 +35,9 @@ final class SimulatedNodes implements AutoCloseable {
 
     /** Supplies the tunnel status that one node reports about another, or null to report nothing. */
     interface PairReporter {
-        @Nullable TunnelReport report(String name, NodeId self, String other, NodeId otherId);
+        @Nullable TunnelReport report(String name, String other, NodeId otherId);
     }
 
-    /** The identity and client used to send one node's heartbeats. */
     private record HeartbeatSender(NodeId id, ControlClient client) {}
 
     private final Path root;
@@ -64,17 +57,7 @@ final class SimulatedNodes implements AutoCloseable {
     /** Joins a peer and starts sending its heartbeats. */
     NodeId join(String name, String token) throws IOException {
         NodeStore store = new NodeStore(root.resolve("nodes").resolve(name));
-        JoinClient.join(
-                store,
-                new JoinClient.JoinOptions(
-                        token,
-                        Role.PEER,
-                        new NodeName(name),
-                        null,
-                        TestCluster.freePort(),
-                        TestCluster.freePort(),
-                        "127.0.0.1",
-                        null));
+        TestCluster.joinAsPeer(store, name, token);
         return startHeartbeats(name, store);
     }
 
@@ -97,30 +80,26 @@ final class SimulatedNodes implements AutoCloseable {
                 continue;
             }
             try {
-                entry.getValue()
-                        .client()
-                        .call(
-                                "POST",
-                                "/v1/heartbeat",
-                                heartbeat(entry.getKey(), entry.getValue().id(), round),
-                                String.class);
+                Heartbeat heartbeat = heartbeat(entry.getKey(), round);
+                entry.getValue().client().call("POST", "/v1/heartbeat", heartbeat, String.class);
             } catch (RuntimeException e) {
                 // The manager may be down or may reject the node. The next heartbeat retries.
             }
         }
     }
 
-    private Heartbeat heartbeat(String name, NodeId self, int round) {
+    private @Nullable TunnelReport report(String name, String other, NodeId otherId) {
+        return stopped.contains(other)
+                ? TunnelReport.direct(otherId, EXPIRED_SESSION_SECONDS)
+                : pairReporter.report(name, other, otherId);
+    }
+
+    private Heartbeat heartbeat(String name, int round) {
         List<TunnelReport> reports = new TreeMap<>(senders)
                 .entrySet().stream()
                         .filter(other -> !other.getKey().equals(name))
-                        .map(other -> stopped.contains(other.getKey())
-                                ? TunnelReport.direct(other.getValue().id(), EXPIRED_SESSION_SECONDS)
-                                : pairReporter.report(
-                                        name,
-                                        self,
-                                        other.getKey(),
-                                        other.getValue().id()))
+                        .map(other ->
+                                report(name, other.getKey(), other.getValue().id()))
                         .filter(report -> report != null)
                         .toList();
         List<TunnelReport> rotated = new ArrayList<>(reports);
@@ -142,19 +121,9 @@ final class SimulatedNodes implements AutoCloseable {
                 .count();
         Heartbeat.TrafficStats traffic = new Heartbeat.TrafficStats(
                 newest, oldest, MEGABYTE * (1 + name.length()) * (round + 1), MEGABYTE * (round + 2));
+        String version = BuildVersion.text();
         return new Heartbeat(
-                1,
-                new Revision(1),
-                Revision.ZERO,
-                BuildVersion.text(),
-                BACKEND,
-                live,
-                traffic,
-                null,
-                null,
-                null,
-                null,
-                sample);
+                1, new Revision(1), Revision.ZERO, version, BACKEND, live, traffic, null, null, null, null, sample);
     }
 
     @Override

@@ -45,13 +45,10 @@ class WebUiBrowserTest {
     private static final double TIMEOUT_MILLIS = 60_000;
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private static Path root;
 
-    @SuppressWarnings("NullAway.Init")
     private static BrowserTestCluster fabric;
 
-    @SuppressWarnings("NullAway.Init")
     private HeadlessBrowser browser;
 
     @BeforeAll
@@ -80,8 +77,7 @@ class WebUiBrowserTest {
     }
 
     private Page signInAsAdmin() {
-        return BrowserTestActions.signIn(
-                browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric.port(), fabric.adminFile());
+        return BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.LIGHT, fabric);
     }
 
     @Test
@@ -218,8 +214,7 @@ class WebUiBrowserTest {
     void showsManagerFailureWithoutReload() throws Exception {
         try (BrowserTestCluster threeManagers =
                 new BrowserTestCluster(Files.createDirectory(root.resolve("three")), 3)) {
-            Page page = BrowserTestActions.signIn(
-                    browser, HeadlessBrowser.DisplayProfile.LIGHT, threeManagers.port(), threeManagers.adminFile());
+            Page page = BrowserTestActions.signInAsAdmin(browser, HeadlessBrowser.DisplayProfile.LIGHT, threeManagers);
             assertThat(BrowserTestActions.row(page, "m3").first()).containsText("follower");
 
             threeManagers.managers.get(2).close();
@@ -297,18 +292,10 @@ class WebUiBrowserTest {
         assertThat(pair).containsText(Pattern.compile("\\d+ s ago"));
         assertThat(page.locator("svg.mesh [role=button]").filter(new Locator.FilterOptions().setHasText("web-2")))
                 .isFocused();
-        assertTrue(fabric.managers
-                .get(0)
-                .fabric()
-                .view()
-                .node(new NodeName("web-2"))
-                .isPresent());
+        assertTrue(fabric.view().node(new NodeName("web-2")).isPresent());
     }
 
-    /**
-     * Verifies that in a large mesh the web UI fetches only the selected node's tunnel statuses. The manager is real,
-     * but the test stubs the responses that list the 1,000 nodes and their tunnels.
-     */
+    /** Uses a real manager, but stubs the responses that list 1,000 nodes and their tunnels. */
     @Test
     void largeMeshFetchesOnlySelectedNodesPairs() {
         Page page = signInAsAdmin();
@@ -377,15 +364,7 @@ class WebUiBrowserTest {
         assertThat(BrowserTestActions.row(page, "phone-1")).containsText("offline");
         assertEquals(List.of(), HeadlessBrowser.accessibilityViolations(page));
         for (String device : List.of("phone-1", "laptop-1")) {
-            fabric.submit(new Command.RemoveNode(
-                    fabric.managers
-                            .get(0)
-                            .fabric()
-                            .view()
-                            .node(new NodeName(device))
-                            .orElseThrow()
-                            .id(),
-                    "done"));
+            fabric.submit(new Command.RemoveNode(fabric.nodeId(device), "done"));
         }
     }
 

@@ -62,7 +62,6 @@ class EmbeddedManagerTest {
     private final Map<EmbeddedManager, HttpsServer> running = new HashMap<>();
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private Path directory;
 
     private EmbeddedManager.Builder member(int number, String directoryPrefix, List<String> members, String secret) {
@@ -195,8 +194,6 @@ class EmbeddedManagerTest {
     void rejectsInvalidSettingsImmediately() {
         assertThrows(IllegalArgumentException.class, () -> EmbeddedManager.builder(directory, allMembers, "short"));
         assertThrows(IllegalArgumentException.class, () -> EmbeddedManager.builder(directory, List.of(), SECRET));
-        assertThrows(
-                IllegalArgumentException.class,
-                () -> member(4, "disk", allMembers, SECRET).start());
+        assertThrows(IllegalArgumentException.class, member(4, "disk", allMembers, SECRET)::start);
     }
 }

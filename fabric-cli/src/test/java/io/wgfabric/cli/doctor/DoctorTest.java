@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.cli.doctor.Finding.Severity;
+import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.ManagerServer;
-import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -16,14 +16,9 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the diagnostics against real managers with injected faults. */
-class DoctorTest {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
+class DoctorTest extends ClusterTestBase {
     private List<Finding> diagnose(String name) {
         return Doctor.diagnose(root.resolve(name), null, false, InstantSource.system());
     }
@@ -37,44 +32,38 @@ class DoctorTest {
 
     @Test
     void passesHealthyManagerAndDetectsFaults() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer server = cluster.init("m1");
-            int port = server.settings().port();
+        ManagerServer server = cluster.init("m1");
+        int port = server.settings().port();
 
-            List<Finding> healthy = diagnose("m1");
-            assertEquals(List.of(), failures(healthy));
-            assertTrue(
-                    healthy.contains(Finding.ok("manager", "m1 is reachable at 127.0.0.1:" + port)),
-                    healthy.toString());
-            assertTrue(healthy.contains(Finding.ok("clock", "in sync with m1")), healthy.toString());
+        List<Finding> healthy = diagnose("m1");
+        assertEquals(List.of(), failures(healthy));
+        assertTrue(healthy.contains(Finding.ok("manager", "m1 is reachable at 127.0.0.1:" + port)), healthy.toString());
+        assertTrue(healthy.contains(Finding.ok("clock", "in sync with m1")), healthy.toString());
 
-            Path key = root.resolve("m1/node/wireguard.json");
-            Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-r--r--"));
-            assertEquals(
-                    List.of("rights " + key + " is readable by other users: chmod 600 " + key),
-                    failures(diagnose("m1")));
-            Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-------"));
+        Path key = root.resolve("m1/node/wireguard.json");
+        Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-r--r--"));
+        assertEquals(
+                List.of("rights " + key + " is readable by other users: chmod 600 " + key), failures(diagnose("m1")));
+        Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-------"));
 
-            server.close();
-            assertEquals(
-                    List.of(
-                            "port nothing is listening on " + port + "/tcp: start the manager: fabric server run",
-                            "port nothing is listening on " + server.settings().replicationPort()
-                                    + "/tcp: start the manager: fabric server run",
-                            "manager no response from 127.0.0.1:" + port
-                                    + ": start the manager, open the port, or remove it with 'fabric node remove'"),
-                    failures(diagnose("m1")));
-            try (ServerSocket otherProcess = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
-                Thread closer = new Thread(() -> acceptAndClose(otherProcess), "another-program");
-                closer.start();
-                assertTrue(failures(diagnose("m1"))
-                        .get(0)
-                        .startsWith("port " + port + "/tcp is in use, but not by this manager"));
-            }
+        server.close();
+        assertEquals(
+                List.of(
+                        "port nothing is listening on " + port + "/tcp: start the manager: fabric server run",
+                        "port nothing is listening on " + server.settings().replicationPort()
+                                + "/tcp: start the manager: fabric server run",
+                        "manager no response from 127.0.0.1:" + port
+                                + ": start the manager, open the port, or remove it with 'fabric node remove'"),
+                failures(diagnose("m1")));
+        try (ServerSocket otherProcess = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
+            Thread closer = new Thread(() -> acceptAndClose(otherProcess), "another-program");
+            closer.start();
+            assertTrue(failures(diagnose("m1"))
+                    .get(0)
+                    .startsWith("port " + port + "/tcp is in use, but not by this manager"));
         }
     }
 
-    /** Simulates an unrelated process that accepts connections and closes them. */
     private static void acceptAndClose(ServerSocket socket) {
         try {
             while (true) {
@@ -87,41 +76,29 @@ class DoctorTest {
 
     @Test
     void detectsClockSkewDespiteNotYetValidCertificate() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            cluster.init("m1", InstantSource.offset(InstantSource.system(), Duration.ofHours(1)));
+        cluster.init("m1", InstantSource.offset(InstantSource.system(), Duration.ofHours(1)));
 
-            List<String> failures = failures(diagnose("m1"));
+        List<String> failures = failures(diagnose("m1"));
 
-            assertTrue(
-                    failures.stream()
-                            .anyMatch(line -> line.matches("clock this host's clock is (59|60) min behind"
-                                    + " 127.0.0.1:[0-9]+: sync both with NTP.*")),
-                    failures.toString());
-            assertTrue(
-                    failures.stream()
-                            .anyMatch(
-                                    line -> line.matches("manager the certificate of 127.0.0.1:[0-9]+ is expired or not"
-                                            + " yet valid according to the local clock: correct the clock")),
-                    failures.toString());
-            assertTrue(
-                    failures.stream().anyMatch(line -> line.startsWith("certificate not valid before ")),
-                    failures.toString());
+        String skew = "clock this host's clock is (59|60) min behind 127.0.0.1:[0-9]+: sync both with NTP.*";
+        String invalid = "manager the certificate of 127.0.0.1:[0-9]+ is expired or not"
+                + " yet valid according to the local clock: correct the clock";
+        for (String pattern : List.of(skew, invalid, "certificate not valid before .*")) {
+            assertTrue(failures.stream().anyMatch(line -> line.matches(pattern)), pattern + " not in " + failures);
         }
     }
 
     @Test
     void checksOnlyManagersFromWorkstation() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            cluster.init("m1");
+        cluster.init("m1");
 
-            List<Finding> findings = Doctor.diagnose(
-                    root.resolve("nothing"), root.resolve("m1/operator.json"), true, InstantSource.system());
+        List<Finding> findings = Doctor.diagnose(
+                root.resolve("nothing"), root.resolve("m1/operator.json"), true, InstantSource.system());
 
-            assertEquals(
-                    List.of("manager", "clock", "state"),
-                    findings.stream().map(Finding::check).toList());
-            assertEquals(List.of(), failures(findings));
-        }
+        assertEquals(
+                List.of("manager", "clock", "state"),
+                findings.stream().map(Finding::check).toList());
+        assertEquals(List.of(), failures(findings));
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.wgfabric.cli.doctor;
 
+import static io.wgfabric.cli.doctor.FindingAssertions.assertFailed;
+import static io.wgfabric.cli.doctor.FindingAssertions.assertSeverity;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,19 +27,19 @@ class HostChecksTest {
             """;
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private Path tempDir;
-
-    private static String assertFailed(Finding finding) {
-        assertEquals(Severity.FAILED, finding.severity(), finding.summary());
-        return finding.summary();
-    }
 
     private static Finding findByCheck(List<Finding> findings, String check) {
         return findings.stream()
                 .filter(finding -> finding.check().equals(check))
                 .findFirst()
                 .orElseThrow();
+    }
+
+    private static Finding checkWireGuardGo(String version, boolean ipv6, boolean secondaryAddress) {
+        var host = new WireGuardBackendFactory.HostCapabilities(
+                true, true, false, "wireguard-go", true, version, true, ipv6, secondaryAddress);
+        return findByCheck(HostChecks.checkPrograms(host), "wireguard");
     }
 
     @Test
@@ -47,11 +49,8 @@ class HostChecksTest {
         assertEquals(
                 "running as user 1000, not root: run this command and the node as root",
                 assertFailed(HostChecks.checkPrivileges(user, true)));
-        assertEquals(Severity.OK, HostChecks.checkPrivileges(user, false).severity());
-        assertEquals(
-                Severity.OK,
-                HostChecks.checkPrivileges(ProcessPrivileges.parse(ROOT_STATUS), true)
-                        .severity());
+        assertSeverity(Severity.OK, HostChecks.checkPrivileges(user, false));
+        assertSeverity(Severity.OK, HostChecks.checkPrivileges(ProcessPrivileges.parse(ROOT_STATUS), true));
     }
 
     @Test
@@ -67,7 +66,7 @@ class HostChecksTest {
         ProcessPrivileges agent = ProcessPrivileges.parse("Uid:\t0\t999\t999\t999\nCapEff:\t0000000000001000\n");
 
         assertEquals(new ProcessPrivileges(999, true), agent);
-        assertEquals(Severity.OK, HostChecks.checkPrivileges(agent, true).severity());
+        assertSeverity(Severity.OK, HostChecks.checkPrivileges(agent, true));
     }
 
     @Test
@@ -79,7 +78,7 @@ class HostChecksTest {
         assertTrue(assertFailed(findByCheck(findings, "wireguard"))
                 .contains("modprobe wireguard, or install the package wireguard-go"));
         assertTrue(assertFailed(findByCheck(findings, "tun")).startsWith("/dev/net/tun is missing: modprobe tun"));
-        assertEquals(Severity.WARNING, findByCheck(findings, "wg").severity());
+        assertSeverity(Severity.WARNING, findByCheck(findings, "wg"));
     }
 
     @Test
@@ -89,45 +88,34 @@ class HostChecksTest {
 
         assertTrue(assertFailed(findByCheck(kernel, "wg")).endsWith("install the package wireguard-tools"));
         assertTrue(kernel.stream().noneMatch(finding -> finding.check().equals("tun")));
-        assertEquals(Severity.OK, findByCheck(kernel, "wireguard").severity());
+        assertSeverity(Severity.OK, findByCheck(kernel, "wireguard"));
     }
 
     @Test
     void suggestsUpgradingWireGuardGoWithoutOffloads() {
-        Function<String, Finding> checkVersion = version -> findByCheck(
-                HostChecks.checkPrograms(new WireGuardBackendFactory.HostCapabilities(
-                        true, true, false, "wireguard-go", true, version, true, false, false)),
-                "wireguard");
+        Function<String, Finding> checkVersion = version -> checkWireGuardGo(version, false, false);
 
-        assertEquals(Severity.WARNING, checkVersion.apply("v0.0.20220316").severity());
-        assertTrue(checkVersion
-                .apply("v0.0.20220316")
-                .toString()
-                .contains("apt install -t bookworm-backports wireguard-go"));
-        assertEquals(Severity.OK, checkVersion.apply("v0.0.20230223").severity());
-        assertEquals(Severity.OK, checkVersion.apply("").severity());
+        assertSeverity(Severity.WARNING, checkVersion.apply("v0.0.20220316"));
+        String outdated = checkVersion.apply("v0.0.20220316").toString();
+        assertTrue(outdated.contains("apt install -t bookworm-backports wireguard-go"));
+        assertSeverity(Severity.OK, checkVersion.apply("v0.0.20230223"));
+        assertSeverity(Severity.OK, checkVersion.apply(""));
     }
 
     @Test
     void prefersOldWireGuardGoOnIpv6Host() {
-        Function<String, Finding> checkVersion = version -> findByCheck(
-                HostChecks.checkPrograms(new WireGuardBackendFactory.HostCapabilities(
-                        true, true, false, "wireguard-go", true, version, true, true, false)),
-                "wireguard");
+        Function<String, Finding> checkVersion = version -> checkWireGuardGo(version, true, false);
 
-        assertEquals(Severity.OK, checkVersion.apply("v0.0.20220316").severity());
+        assertSeverity(Severity.OK, checkVersion.apply("v0.0.20220316"));
         assertTrue(checkVersion.apply("v0.0.20230223").toString().contains("drops packets to IPv6 peers"));
     }
 
     @Test
     void prefersOldWireGuardGoWithSecondaryAddress() {
-        Function<String, Finding> checkVersion = version -> findByCheck(
-                HostChecks.checkPrograms(new WireGuardBackendFactory.HostCapabilities(
-                        true, true, false, "wireguard-go", true, version, true, false, true)),
-                "wireguard");
+        Function<String, Finding> checkVersion = version -> checkWireGuardGo(version, false, true);
 
         assertTrue(checkVersion.apply("v0.0.20230223").toString().contains("replies from this host's primary address"));
-        assertEquals(Severity.OK, checkVersion.apply("v0.0.20220316").severity());
+        assertSeverity(Severity.OK, checkVersion.apply("v0.0.20220316"));
     }
 
     @Test
@@ -150,12 +138,8 @@ class HostChecksTest {
 
         assertTrue(assertFailed(HostChecks.checkDisk(dataDir, 12L << 20))
                 .startsWith("12 MiB free in /var/lib/fabric: free"));
-        assertEquals(
-                Severity.WARNING,
-                HostChecks.checkDisk(dataDir, HostChecks.MIN_FREE_BYTES).severity());
-        assertEquals(
-                Severity.OK,
-                HostChecks.checkDisk(dataDir, HostChecks.LOW_FREE_BYTES).severity());
+        assertSeverity(Severity.WARNING, HostChecks.checkDisk(dataDir, HostChecks.MIN_FREE_BYTES));
+        assertSeverity(Severity.OK, HostChecks.checkDisk(dataDir, HostChecks.LOW_FREE_BYTES));
     }
 
     @Test
@@ -185,25 +169,21 @@ class HostChecksTest {
 
         assertEquals(tempDir + " is writable by other users: chmod 700 " + tempDir, assertFailed(findings.get(0)));
         Files.setPosixFilePermissions(tempDir, PosixFilePermissions.fromString("rwx------"));
-        assertEquals(
-                Severity.OK,
-                HostChecks.checkPermissions(HostProbe.fileModes(List.of(tempDir)))
-                        .get(0)
-                        .severity());
+        findings = HostChecks.checkPermissions(HostProbe.fileModes(List.of(tempDir)));
+        assertSeverity(Severity.OK, findings.get(0));
     }
 
     @Test
     void suggestsSysctlForLowKernelLimits() {
         assertTrue(assertFailed(HostChecks.checkInotify(0)).endsWith("sysctl -w fs.inotify.max_user_instances=1024"));
-        assertEquals(Severity.WARNING, HostChecks.checkInotify(1).severity());
-        assertEquals(Severity.OK, HostChecks.checkInotify(2).severity());
+        assertSeverity(Severity.WARNING, HostChecks.checkInotify(1));
+        assertSeverity(Severity.OK, HostChecks.checkInotify(2));
         SortedMap<String, Integer> limits = new TreeMap<>(Map.of("v4", 1024, "v6", 4096));
         assertEquals(
                 List.of(new Finding(
                         "limits", Severity.WARNING, "1100 nodes, neighbor table limit 1024", "sysctl -w v4=2200")),
                 HostChecks.checkNeighborLimits(1100, limits));
-        assertEquals(
-                Severity.OK, HostChecks.checkNeighborLimits(100, limits).get(0).severity());
+        assertSeverity(Severity.OK, HostChecks.checkNeighborLimits(100, limits).get(0));
         assertEquals(
                 List.of(),
                 HostChecks.checkNeighborLimits(5000, new TreeMap<>()),

@@ -1,5 +1,6 @@
 package io.wgfabric.cli.doctor;
 
+import static io.wgfabric.cli.doctor.FindingAssertions.assertSeverity;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -37,18 +38,15 @@ class ManagerChecksTest {
 
     @Test
     void clockSkewWarnsAt30SecondsAndFailsAt5Minutes() {
-        assertEquals(
-                Severity.OK,
-                ManagerChecks.checkClock(reportWithSkew(Duration.ofSeconds(-29)))
-                        .severity());
+        assertSeverity(Severity.OK, ManagerChecks.checkClock(reportWithSkew(Duration.ofSeconds(-29))));
         Finding smallSkew = ManagerChecks.checkClock(reportWithSkew(Duration.ofSeconds(30)));
-        assertEquals(Severity.WARNING, smallSkew.severity());
+        assertSeverity(Severity.WARNING, smallSkew);
         assertEquals(
                 "this host's clock is 30 s behind m1: sync both with NTP before"
                         + " the skew reaches 5 minutes and certificates are rejected",
                 smallSkew.summary());
         Finding largeSkew = ManagerChecks.checkClock(reportWithSkew(Duration.ofMinutes(-5)));
-        assertEquals(Severity.FAILED, largeSkew.severity());
+        assertSeverity(Severity.FAILED, largeSkew);
         assertEquals(
                 "this host's clock is 300 s ahead of m1: sync both with NTP;"
                         + " certificates are rejected at a skew of 5 minutes or more",
@@ -73,7 +71,7 @@ class ManagerChecksTest {
     void reportsUnreachableUntrustedAndRejectingManagers() {
         Finding down = ManagerChecks.checkReachability(failedReport(0, "unreachable", "no"));
 
-        assertEquals(Severity.FAILED, down.severity());
+        assertSeverity(Severity.FAILED, down);
         assertEquals(
                 "no response from m2:7443: start the manager, open the"
                         + " port, or remove it with 'fabric node remove'",
@@ -115,7 +113,7 @@ class ManagerChecksTest {
                 report("m1", 7, "aaaaaaaaaaaaaaaa"), report("m2", 7, "bb"), report("m3", 7, "aaaaaaaaaaaaaaaa")));
 
         assertEquals(1, findings.size());
-        assertEquals(Severity.FAILED, findings.get(0).severity());
+        assertSeverity(Severity.FAILED, findings.get(0));
         assertEquals(
                 "state digests differ at revision 7 (m1 has aaaaaaaaaaaa, m2 has bb, m3 has"
                         + " aaaaaaaaaaaa): replace the diverged manager (see docs/RUNBOOK.md)",
@@ -127,7 +125,7 @@ class ManagerChecksTest {
         List<Finding> findings = ManagerChecks.checkState(List.of(report("m1", 9, "aa"), report("m2", 7, "bb")));
 
         assertEquals(1, findings.size());
-        assertEquals(Severity.WARNING, findings.get(0).severity());
+        assertSeverity(Severity.WARNING, findings.get(0));
         assertTrue(findings.get(0).summary().startsWith("m2 is lagging at revision 7 of 9: "));
     }
 
@@ -141,27 +139,24 @@ class ManagerChecksTest {
 
     @Test
     void failsWithoutLeader() {
-        ManagerReport leaderless = new ManagerReport(
-                "m1:7443",
-                Duration.ZERO,
-                ApiResponseFixtures.status(
-                        "{\"manager\":{\"name\":\"m1\"},\"epoch\":1,\"revision\":7,\"digest\":\"aa\"}"),
-                null);
+        String status = "{\"manager\":{\"name\":\"m1\"},\"epoch\":1,\"revision\":7,\"digest\":\"aa\"}";
+        ManagerReport leaderless =
+                new ManagerReport("m1:7443", Duration.ZERO, ApiResponseFixtures.status(status), null);
 
         Finding finding = ManagerChecks.checkState(List.of(leaderless)).get(0);
 
-        assertEquals(Severity.FAILED, finding.severity());
+        assertSeverity(Severity.FAILED, finding);
         assertTrue(finding.summary()
                 .startsWith("the cluster has no leader and cannot commit changes: start enough managers"));
     }
 
     @Test
     void mapsNodeStatusToFinding() {
-        assertEquals(Severity.OK, checkNodeStatus("online").severity());
+        assertSeverity(Severity.OK, checkNodeStatus("online"));
         assertEquals(
                 "web-1 is pending approval: fabric node approve web-1",
                 checkNodeStatus("pending").summary());
-        assertEquals(Severity.WARNING, checkNodeStatus("suspect").severity());
+        assertSeverity(Severity.WARNING, checkNodeStatus("suspect"));
         assertEquals(
                 "web-1 is quarantined: odd traffic: once resolved, run: fabric node release web-1",
                 checkNodeStatus("quarantined").summary());

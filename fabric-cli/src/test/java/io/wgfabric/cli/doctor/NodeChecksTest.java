@@ -1,11 +1,12 @@
 package io.wgfabric.cli.doctor;
 
+import static io.wgfabric.cli.doctor.FindingAssertions.assertFailed;
+import static io.wgfabric.cli.doctor.FindingAssertions.assertSeverity;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.cli.doctor.Finding.Severity;
-import io.wgfabric.cli.doctor.NodeChecks.InterfaceState;
 import io.wgfabric.cli.doctor.NodeChecks.MtuProbeResult;
 import io.wgfabric.cli.doctor.NodeChecks.PortOwner;
 import io.wgfabric.cli.doctor.NodeChecks.UnderlayPath;
@@ -25,16 +26,15 @@ class NodeChecksTest {
                 NOT_BEFORE, NOT_AFTER, NOT_BEFORE.plus(age), Duration.ofHours(1), START_COMMAND);
     }
 
-    private static String assertFailed(Finding finding) {
-        assertEquals(Severity.FAILED, finding.severity(), finding.summary());
-        return finding.summary();
+    private static Finding checkInterface(boolean exists, boolean portInUse) {
+        return checkInterface(exists, portInUse);
     }
 
     @Test
     void warnsBeforeCertificateExpiresAndFailsAfter() {
-        assertEquals(Severity.OK, checkCertificateAtAge(Duration.ofDays(5)).severity());
+        assertSeverity(Severity.OK, checkCertificateAtAge(Duration.ofDays(5)));
         Finding overdue = checkCertificateAtAge(Duration.ofDays(6));
-        assertEquals(Severity.WARNING, overdue.severity());
+        assertSeverity(Severity.WARNING, overdue);
         assertEquals(
                 "valid until 2026-03-08T00:00:00Z, but renewal is overdue:"
                         + " check the node's log for errors, or start the node: " + START_COMMAND,
@@ -75,9 +75,7 @@ class NodeChecksTest {
                 "7443/tcp is in use, but not by this manager: find the process (ss"
                         + " -ltnp) and stop it, or run: fabric server run --port PORT",
                 assertFailed(NodeChecks.checkListener(7443, "--port", PortOwner.OTHER_PROCESS)));
-        assertEquals(
-                Severity.OK,
-                NodeChecks.checkListener(7443, "--port", PortOwner.THIS_MANAGER).severity());
+        assertSeverity(Severity.OK, NodeChecks.checkListener(7443, "--port", PortOwner.THIS_MANAGER));
         assertEquals(
                 "replication port m2:7800 is unreachable: start that manager or open the port",
                 assertFailed(NodeChecks.checkReplication("m2:7800", false)));
@@ -87,21 +85,15 @@ class NodeChecksTest {
     void failsIfWireGuardPortIsUnboundOrInUse() {
         assertEquals(
                 "wgf0 does not exist and nothing is listening on 51820/udp: start the node: " + START_COMMAND,
-                assertFailed(
-                        NodeChecks.checkInterface(new InterfaceState("wgf0", false, 51_820, false), START_COMMAND)));
+                assertFailed(checkInterface(false, false)));
         assertEquals(
                 "51820/udp is in use by another process and wgf0 does not"
                         + " exist: stop that process (ss -lunp), then run: " + START_COMMAND,
-                assertFailed(
-                        NodeChecks.checkInterface(new InterfaceState("wgf0", false, 51_820, true), START_COMMAND)));
+                assertFailed(checkInterface(false, true)));
         assertEquals(
                 "wgf0 exists, but nothing is listening on 51820/udp: start the node: " + START_COMMAND,
-                assertFailed(
-                        NodeChecks.checkInterface(new InterfaceState("wgf0", true, 51_820, false), START_COMMAND)));
-        assertEquals(
-                Severity.OK,
-                NodeChecks.checkInterface(new InterfaceState("wgf0", true, 51_820, true), START_COMMAND)
-                        .severity());
+                assertFailed(checkInterface(true, false)));
+        assertSeverity(Severity.OK, checkInterface(true, true));
     }
 
     @Test
@@ -115,13 +107,10 @@ class NodeChecksTest {
         }
         assertFalse(HostProbe.isTcpPortInUse(port));
         Finding inUse = NodeChecks.checkPortAvailable("51820/udp", "--wireguard-port", true);
-        assertEquals(Severity.WARNING, inUse.severity());
+        assertSeverity(Severity.WARNING, inUse);
         assertEquals(
                 "51820/udp is in use by another process: choose another port with --wireguard-port", inUse.summary());
-        assertEquals(
-                Severity.OK,
-                NodeChecks.checkPortAvailable("51820/udp", "--wireguard-port", false)
-                        .severity());
+        assertSeverity(Severity.OK, NodeChecks.checkPortAvailable("51820/udp", "--wireguard-port", false));
     }
 
     private static UnderlayPath underlay(int mtu, int linkMtu, boolean ipv6) {
@@ -133,12 +122,8 @@ class NodeChecksTest {
         assertEquals(
                 "wgf0 MTU 1420 is too large for eth0 MTU 1450: ip link set dev wgf0 mtu 1370",
                 assertFailed(NodeChecks.checkMtu(underlay(1420, 1450, false), null)));
-        assertEquals(
-                Severity.OK,
-                NodeChecks.checkMtu(underlay(1440, 1500, false), null).severity());
-        assertEquals(
-                Severity.FAILED,
-                NodeChecks.checkMtu(underlay(1440, 1500, true), null).severity());
+        assertSeverity(Severity.OK, NodeChecks.checkMtu(underlay(1440, 1500, false), null));
+        assertSeverity(Severity.FAILED, NodeChecks.checkMtu(underlay(1440, 1500, true), null));
     }
 
     @Test
@@ -155,9 +140,7 @@ class NodeChecksTest {
                 Severity.OK,
                 NodeChecks.checkMtu(path, new MtuProbeResult(false, false, 0)).severity(),
                 "the probe is inconclusive if the host ignores all pings");
-        assertEquals(
-                Severity.OK,
-                NodeChecks.checkMtu(path, new MtuProbeResult(true, true, 0)).severity());
+        assertSeverity(Severity.OK, NodeChecks.checkMtu(path, new MtuProbeResult(true, true, 0)));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.wgfabric.cli.output;
 
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,17 +9,11 @@ import io.wgfabric.cli.ApiResponseFixtures;
 import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.cli.admin.NodeCommand;
 import io.wgfabric.core.wire.NodeInfo;
-import io.wgfabric.manager.server.TestCluster;
-import java.nio.file.Path;
+import io.wgfabric.manager.server.ClusterTestBase;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-class TextTableTest {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
+class TextTableTest extends ClusterTestBase {
     @Test
     void wrapsLastColumnAtSpaces() {
         TextTable table = new TextTable("CHECK", "WHAT TO DO").withMaxWidth(30);
@@ -91,21 +86,18 @@ class TextTableTest {
 
     @Test
     void readCommandsSupportWideOutput() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            cluster.init("m1");
-            assertEquals(0, run("token create --role peer").exitCode());
+        cluster.init("m1");
+        assertExitCode(0, run("token create --role peer"));
 
-            assertTrue(run("status -o wide").out().contains("SUPPORTS\n"));
-            assertTrue(run("token list -o wide").out().contains("APPROVAL\n"));
-            assertTrue(run("audit -o wide").out().contains("MANAGER\n"));
-            assertTrue(run("node list -o wide").out().contains("RECEIVED/SENT\n"));
-            for (String command : List.of("ipam list", "key list", "operator list", "mesh show")) {
-                CapturedCliResult wide = run(command + " -o wide");
-                assertEquals(0, wide.exitCode(), wide.err());
-                assertEquals(
-                        run(command).out().lines().findFirst(),
-                        wide.out().lines().findFirst());
-            }
+        assertTrue(run("status -o wide").out().contains("SUPPORTS\n"));
+        assertTrue(run("token list -o wide").out().contains("APPROVAL\n"));
+        assertTrue(run("audit -o wide").out().contains("MANAGER\n"));
+        assertTrue(run("node list -o wide").out().contains("RECEIVED/SENT\n"));
+        for (String command : List.of("ipam list", "key list", "operator list", "mesh show")) {
+            CapturedCliResult wide = run(command + " -o wide");
+            assertExitCode(0, wide);
+            assertEquals(
+                    run(command).out().lines().findFirst(), wide.out().lines().findFirst());
         }
     }
 

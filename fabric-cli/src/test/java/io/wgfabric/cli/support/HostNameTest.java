@@ -10,7 +10,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 class HostNameTest {
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private Path tempDir;
 
     private String nodeNameFor(String hostname) throws IOException {

@@ -11,7 +11,6 @@ import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Limits;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.security.Actor;
@@ -31,40 +30,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** Tests {@code fabric audit} while the cluster is changing. */
 @Timeout(300)
 @Tag("integration")
-class AuditLogFollowTest {
+class AuditLogFollowTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
-
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
-    @SuppressWarnings("NullAway.Init")
-    private TestCluster cluster;
-
-    @BeforeEach
-    void setUp() {
-        cluster = new TestCluster(root);
-    }
-
-    @AfterEach
-    void stop() {
-        cluster.close();
-    }
 
     /** A CLI command that runs on its own thread until it exits or is stopped. */
     private static final class RunningCommand {
@@ -99,25 +76,18 @@ class AuditLogFollowTest {
         return new RunningCommand(arguments);
     }
 
-    private static String api(ManagerServer server) {
-        return Objects.requireNonNull(server.self().services()).api();
-    }
-
     /** Writes an operator file that lists the given managers in the order in which they are tried. */
     private String writeOperatorFile(String name, String credential, List<ManagerServer> servers) throws IOException {
         OperatorFile adminFile = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")));
-        List<String> managers = servers.stream().map(AuditLogFollowTest::api).toList();
+        List<String> managers = servers.stream().map(ClusterTestBase::api).toList();
         Path file = root.resolve(name);
-        AtomicFiles.write(
-                file,
-                Json.mapper()
-                        .writeValueAsBytes(
-                                new OperatorFile(adminFile.cluster(), managers, adminFile.authority(), credential)));
+        OperatorFile content = new OperatorFile(adminFile.cluster(), managers, adminFile.authority(), credential);
+        AtomicFiles.write(file, Json.mapper().writeValueAsBytes(content));
         return file.toString();
     }
 
     private static long lastEntryNumber(ManagerServer server) {
-        List<AuditEntry> audit = server.fabric().view().audit();
+        List<AuditEntry> audit = view(server).audit();
         return audit.get(audit.size() - 1).number();
     }
 
@@ -131,15 +101,8 @@ class AuditLogFollowTest {
                 .until(() -> third.fabric().log().status().voters().size() == 3);
         String adminCredential = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
                 .credential();
-        RunningCommand follower = run(
-                "audit",
-                "--follow",
-                "--after",
-                "0",
-                "-o",
-                "json",
-                "--context",
-                writeOperatorFile("all.json", adminCredential, List.of(first, second, third)));
+        String context = writeOperatorFile("all.json", adminCredential, List.of(first, second, third));
+        RunningCommand follower = run("audit", "--follow", "--after", "0", "-o", "json", "--context", context);
         try {
             await().atMost(TIMEOUT).until(() -> follower.entryNumbers().size() >= lastEntryNumber(first));
             CompletableFuture<Void> stopping = CompletableFuture.runAsync(first::close);
@@ -162,18 +125,15 @@ class AuditLogFollowTest {
     @Test
     void followExitsOnAllManagersWhenOperatorIsRevoked() throws Exception {
         ManagerServer first = cluster.init("m1");
-        ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+        ManagerServer second = cluster.joinManager("m2", first);
         OperatorCredential credential = OperatorCredential.generate();
-        submit(
-                first,
-                new Command.CreateOperator(
-                        new Operator(credential.id(), "second", Operator.AccessLevel.VIEWER, credential.hash())));
+        Operator viewer = new Operator(credential.id(), "second", Operator.AccessLevel.VIEWER, credential.hash());
+        submit(first, new Command.CreateOperator(viewer));
         List<RunningCommand> followers = new ArrayList<>();
         try {
             for (ManagerServer server : List.of(first, second)) {
                 await().atMost(TIMEOUT)
-                        .until(() ->
-                                server.fabric().view().operator(credential.id()).isPresent());
+                        .until(() -> view(server).operator(credential.id()).isPresent());
                 String context =
                         writeOperatorFile(server.self().name() + ".json", credential.reveal(), List.of(server));
                 followers.add(run("audit", "--follow", "--after", "0", "-o", "json", "--context", context));
@@ -207,11 +167,7 @@ class AuditLogFollowTest {
         List<Long> numbers = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
             submit(server, new Command.ReserveAddress(Address.parse("10.0.7." + (i + 1)), new NodeName("n" + i)));
-            long lastEntryNumber = server.fabric()
-                    .view()
-                    .audit()
-                    .get(server.fabric().view().audit().size() - 1)
-                    .number();
+            long lastEntryNumber = lastEntryNumber(server);
             RunningCommand running = run(export);
             try {
                 await().atMost(TIMEOUT)
@@ -238,7 +194,7 @@ class AuditLogFollowTest {
             outcomes.add(submitAsync(server, new Command.ReleaseNode(NodeId.of(7))));
         }
         outcomes.forEach(CompletableFuture::join);
-        List<AuditEntry> retained = server.fabric().view().audit();
+        List<AuditEntry> retained = view(server).audit();
         assertEquals(Limits.MAX_AUDIT_ENTRIES, retained.size());
         String context = DataDirectory.operatorFile(cluster.dataDirectory("m1")).toString();
 
@@ -267,7 +223,7 @@ class AuditLogFollowTest {
 
     private static CompletableFuture<Outcome> submitAsync(ManagerServer server, Command command) {
         return server.fabric()
-                .submit(Actor.system("test"), new RequestId(UUID.randomUUID().toString()), command)
+                .submit(Actor.system("test"), TestCluster.newRequestId(), command)
                 .toCompletableFuture();
     }
 }

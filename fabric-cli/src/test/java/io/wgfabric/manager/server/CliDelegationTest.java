@@ -24,13 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that CLI commands on a manager's host run inside the manager process and behave the same. */
 @Timeout(180)
-@SuppressWarnings("NullAway.Init")
 @Tag("integration")
 class CliDelegationTest {
-    /**
-     * The maximum number of classes that the CLI's JVM may load when the manager process runs the command. A minimal
-     * JVM loads about 450 classes, a local command ten times as many.
-     */
+    /** The most classes that the CLI may load if the manager runs its command; a local run loads about 4,500. */
     private static final int MAX_LOADED_CLASSES = Runtime.version().feature() == 17 ? 1_000 : 1_150;
 
     @TempDir
@@ -55,11 +51,7 @@ class CliDelegationTest {
         manager.close();
     }
 
-    /**
-     * Runs the CLI in a new JVM.
-     *
-     * @param terminalInput the text typed at the terminal, or empty for no terminal
-     */
+    /** Runs the CLI in a new JVM with the given terminal input, or without a terminal if the input is empty. */
     private static CliResult runCli(String terminalInput, String... arguments) throws Exception {
         Path runDirectory = Files.createTempDirectory(directory, "typed");
         List<String> command = new ArrayList<>(List.of(
@@ -101,16 +93,11 @@ class CliDelegationTest {
     @Test
     void delegatedStatusLoadsFewClassesAndMatchesLocalOutput() throws Exception {
         CliResult delegated = runDelegated("\n", "status");
-        CliResult local = runCli(
-                "\n",
-                "status",
-                "--context",
-                manager.dataDirectory().resolve("operator.json").toString());
+        Path context = manager.dataDirectory().resolve("operator.json");
+        CliResult local = runCli("\n", "status", "--context", context.toString());
 
-        assertTrue(
-                delegated.classes().size() < MAX_LOADED_CLASSES,
-                "the delegated command loaded too many classes: "
-                        + delegated.classes().size());
+        int loaded = delegated.classes().size();
+        assertTrue(loaded < MAX_LOADED_CLASSES, "the delegated command loaded too many classes: " + loaded);
         assertTrue(local.ranLocally());
         assertEquals(local.out(), delegated.out());
         assertTrue(delegated.out().contains("m1"), delegated.out());

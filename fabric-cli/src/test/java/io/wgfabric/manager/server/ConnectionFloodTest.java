@@ -29,10 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Tests that a flood of unauthenticated connections does not exhaust a manager's default heap. Each connection sends a
- * request to a public endpoint.
- */
+/** Tests that a flood of unauthenticated connections does not exhaust a manager's default heap. */
 @Tag("integration")
 class ConnectionFloodTest {
     private static final int FLOOD_CONNECTIONS = 3_072;
@@ -41,7 +38,6 @@ class ConnectionFloodTest {
     private static final byte[] HEALTH_REQUEST =
             "GET /healthz HTTP/1.1\r\nHost: m\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
-    /** A trust manager for the flooding clients that accepts any certificate. */
     private static final class TrustAllManager implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type) {}
@@ -105,10 +101,7 @@ class ConnectionFloodTest {
         }
     }
 
-    /**
-     * Sends an operator request and returns its latency in milliseconds. Each request uses a new connection, from the
-     * same address as a third of the flood.
-     */
+    /** Returns the latency in milliseconds of an operator's request on a new connection. */
     private static long timeOperatorRequest(ManagerProcess manager) throws IOException {
         long startNanos = System.nanoTime();
         JsonNode status = ManagerApiClientFactory.forDataDirectory(manager.dataDirectory())

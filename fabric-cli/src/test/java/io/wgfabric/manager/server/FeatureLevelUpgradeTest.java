@@ -1,5 +1,6 @@
 package io.wgfabric.manager.server;
 
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,13 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.client.ControlException;
-import io.wgfabric.api.Cluster;
+import io.wgfabric.api.Command;
+import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.node.Node;
 import io.wgfabric.api.security.Actor;
-import io.wgfabric.cli.FabricCommand;
+import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.codec.StateCodec;
+import io.wgfabric.core.log.ReplicatedLogException;
 import io.wgfabric.core.replica.ReplicatedFabric;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.InternalCommand;
@@ -24,8 +27,6 @@ import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.wal.WriteAheadLog;
 import io.wgfabric.manager.storage.DataDirectory;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,40 +34,15 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 
 /** Tests rolling upgrades of managers, and that an outdated manager reports an error instead of taking part. */
 @Timeout(120)
 @Tag("integration")
-class FeatureLevelUpgradeTest {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
-    @SuppressWarnings("NullAway.Init")
-    private TestCluster cluster;
-
+class FeatureLevelUpgradeTest extends ClusterTestBase {
     private final ServerEnvironment oldVersion = TestCluster.environment().withFeatureLevel(FeatureLevels.INITIAL);
-
-    @BeforeEach
-    void setUp() {
-        cluster = new TestCluster(root);
-    }
-
-    @AfterEach
-    void tearDown() {
-        cluster.close();
-    }
-
-    private static int level(ManagerServer server) {
-        return server.fabric().view().cluster().map(Cluster::level).orElseThrow();
-    }
 
     /** Waits until an upgraded manager has reconnected and announced the features that it now supports. */
     private static void awaitUpgraded(ManagerServer server) {
@@ -79,7 +55,7 @@ class FeatureLevelUpgradeTest {
 
     @Test
     void newClusterStartsAtLatestLevel() throws Exception {
-        assertEquals(FeatureLevels.LATEST, level(cluster.init("m1")));
+        assertEquals(FeatureLevels.LATEST, featureLevel(cluster.init("m1")));
     }
 
     @Test
@@ -88,10 +64,11 @@ class FeatureLevelUpgradeTest {
         String token = TestCluster.issueToken(first, Role.MGMT, 4);
         List<ManagerServer> servers = new ArrayList<>(
                 List.of(first, cluster.join("m2", token, oldVersion), cluster.join("m3", token, oldVersion)));
-        assertEquals(FeatureLevels.INITIAL, level(first));
+        assertEquals(FeatureLevels.INITIAL, featureLevel(first));
 
         for (int i = 0; i < 3; i++) {
-            assertEquals(FeatureLevels.INITIAL, level(servers.get(2)), "feature level before upgrading m" + (i + 1));
+            assertEquals(
+                    FeatureLevels.INITIAL, featureLevel(servers.get(2)), "feature level before upgrading m" + (i + 1));
             ControlException tooEarly = assertThrows(ControlException.class, this::rotateSealingKey);
             assertEquals("level-too-low", tooEarly.slug());
             assertTrue(String.valueOf(tooEarly.getMessage()).contains("m3"), tooEarly.getMessage());
@@ -102,11 +79,11 @@ class FeatureLevelUpgradeTest {
         }
 
         for (ManagerServer server : servers) {
-            await().until(() -> level(server) == FeatureLevels.LATEST);
+            await().until(() -> featureLevel(server) == FeatureLevels.LATEST);
         }
         rotateSealingKey();
         ManagerServer manager = servers.get(0);
-        assertTrue(manager.fabric().view().audit().stream()
+        assertTrue(view(manager).audit().stream()
                 .anyMatch(entry -> entry.action().equals("raise-level")
                         && entry.outcome().equals("accepted")
                         && entry.actor().kind() == Actor.Kind.SYSTEM));
@@ -114,27 +91,22 @@ class FeatureLevelUpgradeTest {
         ControlException error = assertThrows(ControlException.class, () -> cluster.join("m4", token, oldVersion));
         assertEquals("level-too-low", error.slug());
         assertFalse(Files.exists(cluster.dataDirectory("m4")));
-        assertEquals(2, manager.fabric().view().tokens().iterator().next().used());
+        assertEquals(2, view(manager).tokens().iterator().next().used());
 
         servers.get(2).close();
-        IOException tooOld = assertThrows(IOException.class, () -> runOldVersion("m3"));
-        assertTrue(String.valueOf(tooOld.getMessage()).contains("software is too old"), tooOld.getMessage());
+        assertFailure(IOException.class, "software is too old", () -> runOldVersion("m3"));
     }
 
     /** Rotates the cluster's secret encryption key, a command that managers below feature level 2 do not support. */
     private void rotateSealingKey() throws IOException {
-        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
-                .call("POST", "/v1/sealing-key/rotate", null, Void.class);
+        cluster.operatorClient("m1").call("POST", "/v1/sealing-key/rotate", null, Void.class);
     }
 
-    /**
-     * Starts a manager with an old version. It fails either while replaying its log or on receiving new entries; both
-     * cases throw an IOException.
-     */
+    /** Starts a manager as an old software version and reports any Raft log failure as an IOException. */
     private void runOldVersion(String name) throws IOException {
         try {
             cluster.run(name, oldVersion);
-        } catch (io.wgfabric.core.log.ReplicatedLogException e) {
+        } catch (ReplicatedLogException e) {
             throw new IOException(e.getMessage(), e);
         }
     }
@@ -150,13 +122,10 @@ class FeatureLevelUpgradeTest {
                 new IdentityStore(DataDirectory.nodeDirectory(cluster.dataDirectory("m1"))).identity();
         appendUnknownCommand(cluster.dataDirectory("m1").resolve("raft"), identity.cluster() + "/" + identity.node());
 
-        StringWriter err = new StringWriter();
-        CommandLine commandLine = FabricCommand.commandLine().setErr(new PrintWriter(err));
-        int status = commandLine.execute(
-                "server", "run", "--data", cluster.dataDirectory("m1").toString());
+        CapturedCliResult result = CapturedCliResult.executeIn(cluster.dataDirectory("m1"), "server", "run");
 
-        assertEquals(1, status);
-        String text = err.toString().strip();
+        assertExitCode(1, result);
+        String text = result.err().strip();
         assertEquals(1, text.lines().count(), text);
         assertTrue(text.contains("software is too old") && text.contains("'fold-space/3'"), text);
     }
@@ -166,11 +135,9 @@ class FeatureLevelUpgradeTest {
         try (WriteAheadLog log = WriteAheadLog.open(raft, owner)) {
             PersistentRaftState restored = log.persistentState();
             RaftEntry last = restored.entries().get(restored.entries().size() - 1);
-            byte[] known = StateCodec.encode(new CommandEnvelope(
-                    Instant.EPOCH,
-                    Actor.system("newer"),
-                    new io.wgfabric.api.common.RequestId("newer"),
-                    new InternalCommand.RaiseLevel(3)));
+            Command command = new InternalCommand.RaiseLevel(3);
+            byte[] known = StateCodec.encode(
+                    new CommandEnvelope(Instant.EPOCH, Actor.system("newer"), new RequestId("newer"), command));
             byte[] unknown = new String(known, StandardCharsets.UTF_8)
                     .replace("raise-level/1", "fold-space/3")
                     .getBytes(StandardCharsets.UTF_8);

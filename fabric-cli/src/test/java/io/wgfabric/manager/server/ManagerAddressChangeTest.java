@@ -11,8 +11,6 @@ import io.wgfabric.javalin.http.RestServer;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.ServerSettings;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,17 +23,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Tests changes of manager addresses. Each manager has its own address in 127.0.0.0/8, and all use the same ports. */
 @Tag("integration")
-final class ManagerAddressChangeTest {
+final class ManagerAddressChangeTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
-
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
 
     /** The ports shared by all managers, as if each had its own machine. */
     private final ServerSettings ports = TestCluster.settings("any");
@@ -72,27 +65,25 @@ final class ManagerAddressChangeTest {
         return root.resolve("m" + manager);
     }
 
+    private static CompletableFuture<ManagerServer> startOnThread(String name, IoSupplier<ManagerServer> start) {
+        return CompletableFuture.supplyAsync(unchecked(start), task -> new Thread(task, name).start());
+    }
+
     /** Starts all three managers concurrently and waits until they are serving. */
     private List<ManagerServer> runAll(int subnet, List<HostPort> managers) {
         List<CompletableFuture<ManagerServer>> starting = new ArrayList<>();
         for (int i = 1; i <= 3; i++) {
             int manager = i;
-            starting.add(CompletableFuture.supplyAsync(
-                    () -> {
-                        try {
-                            return ManagerServer.run(
-                                    dataDirectory(manager), settings(manager, subnet), managers, environment);
-                        } catch (IOException e) {
-                            throw new UncheckedIOException(e);
-                        }
-                    },
-                    task -> new Thread(task, "start-m" + manager).start()));
+            ServerSettings settings = settings(manager, subnet);
+            starting.add(startOnThread(
+                    "start-m" + manager,
+                    () -> ManagerServer.run(dataDirectory(manager), settings, managers, environment)));
         }
         return starting.stream().map(CompletableFuture::join).toList();
     }
 
     private static List<String> publishedApis(ManagerServer server) {
-        return server.fabric().view().managers().stream()
+        return view(server).managers().stream()
                 .map(Node::services)
                 .filter(Objects::nonNull)
                 .map(ManagerEndpoints::api)
@@ -146,15 +137,8 @@ final class ManagerAddressChangeTest {
         second.close();
         first.close();
 
-        CompletableFuture<ManagerServer> starting = CompletableFuture.supplyAsync(
-                () -> {
-                    try {
-                        return ManagerServer.run(dataDirectory(1), settings(1, 1), environment);
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                },
-                task -> new Thread(task, "start-m1").start());
+        CompletableFuture<ManagerServer> starting =
+                startOnThread("start-m1", () -> ManagerServer.run(dataDirectory(1), settings(1, 1), environment));
         String line = "waiting for a majority of the managers: m2 at "
                 + new HostPort(settings(2, 1).advertise(), ports.replicationPort())
                 + "; start them, or pass their new addresses with 'fabric server run --manager HOST'";
@@ -171,25 +155,13 @@ final class ManagerAddressChangeTest {
         String token = TestCluster.issueToken(first, Role.MGMT, 1);
         first.close();
 
-        CompletableFuture<ManagerServer> joining = CompletableFuture.supplyAsync(
-                () -> {
-                    try {
-                        return ManagerServer.join(
-                                dataDirectory(2),
-                                settings(2, 2),
-                                token,
-                                List.of(settings(1, 2).apiAddress()),
-                                environment);
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                },
-                task -> new Thread(task, "join-m2").start());
-        await().atMost(TIMEOUT)
-                .until(() -> progressMessages.stream()
-                        .anyMatch(line -> line.startsWith(
-                                "Waiting for a manager at " + settings(1, 2).apiAddress() + ", "
-                                        + settings(1, 1).apiAddress())));
+        HostPort hint = settings(1, 2).apiAddress();
+        CompletableFuture<ManagerServer> joining = startOnThread(
+                "join-m2",
+                () -> ManagerServer.join(dataDirectory(2), settings(2, 2), token, List.of(hint), environment));
+        String waiting =
+                "Waiting for a manager at " + hint + ", " + settings(1, 1).apiAddress();
+        await().atMost(TIMEOUT).until(() -> progressMessages.stream().anyMatch(line -> line.startsWith(waiting)));
         ManagerServer moved = ManagerServer.run(dataDirectory(1), settings(1, 2), environment);
 
         try (ManagerServer second = joining.join()) {
@@ -198,10 +170,7 @@ final class ManagerAddressChangeTest {
         moved.close();
     }
 
-    /**
-     * Verifies that a manager waits for its hostname to resolve and follows later DNS changes. It uses a separate
-     * process, because a custom hosts file can be set only at JVM startup.
-     */
+    /** Runs the manager in a separate process, because a custom hosts file can be set only at JVM startup. */
     @Test
     void waitsForHostNameAndFollowsDnsChanges() throws Exception {
         try (ManagerProcess manager = new ManagerProcess(root, "m1")) {

@@ -17,16 +17,13 @@ import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs a manager without a tunnel in a separate process, so that tests can kill it. Each instance has its own loopback
- * address (Linux routes all of 127.0.0.0/8), so the default ports are free.
- */
+/** Runs a manager without a tunnel in a separate process, on its own loopback address, so tests can kill it. */
 final class ManagerProcess implements AutoCloseable {
     /** The startup timeout, which allows for a slow JVM start on a busy two-core machine. */
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
     private final Path root;
-    private final String heap;
+    private final String maxHeap;
     private final ServerSettings settings;
     private final String host;
     private @Nullable Process process;
@@ -36,14 +33,9 @@ final class ManagerProcess implements AutoCloseable {
         this(root, name, "128m");
     }
 
-    /**
-     * Creates a manager process without starting it.
-     *
-     * @param heap the maximum heap size, in {@code -Xmx} syntax
-     */
-    ManagerProcess(Path root, String name, String heap) {
+    ManagerProcess(Path root, String name, String maxHeap) {
         this.root = root;
-        this.heap = heap;
+        this.maxHeap = maxHeap;
         settings = TestCluster.settings(name);
         ThreadLocalRandom random = ThreadLocalRandom.current();
         host = "127." + random.nextInt(1, 255) + "." + random.nextInt(255) + "." + random.nextInt(1, 255);
@@ -89,14 +81,12 @@ final class ManagerProcess implements AutoCloseable {
         start(environment, expectedOutput, "run", options);
     }
 
-    /** Waits until the process prints the given text. */
     void awaitOutput(String text) {
         await().atMost(START_TIMEOUT)
                 .pollInterval(Duration.ofMillis(50))
                 .until(() -> Files.readString(logFile()).contains(text));
     }
 
-    /** Starts the process and waits until it prints the readiness text. */
     private void start(Map<String, String> environment, String readyText, String subcommand, String... options)
             throws IOException {
         startCount++;
@@ -104,7 +94,7 @@ final class ManagerProcess implements AutoCloseable {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
-                "-Xmx" + heap,
+                "-Xmx" + maxHeap,
                 "-XX:+ExitOnOutOfMemoryError",
                 "-Djava.net.preferIPv4Stack=true",
                 "-cp",
@@ -169,12 +159,8 @@ final class ManagerProcess implements AutoCloseable {
 
     /** Sends a signal, such as {@code STOP}, to the process. */
     void signal(String name) throws IOException, InterruptedException {
-        new ProcessBuilder(
-                        "sh",
-                        "-c",
-                        "kill -" + name + " " + Objects.requireNonNull(process).pid())
-                .start()
-                .waitFor();
+        long pid = Objects.requireNonNull(process).pid();
+        new ProcessBuilder("sh", "-c", "kill -" + name + " " + pid).start().waitFor();
     }
 
     /** Kills the process with SIGKILL. */

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.server;
 
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,17 +10,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
-import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
-import io.wgfabric.cli.FabricCommand;
+import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.manager.rest.FaultInjectingLog;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -37,37 +34,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 @Timeout(90)
-class ManagerServerTest {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
-    @SuppressWarnings("NullAway.Init")
-    private TestCluster cluster;
-
-    @BeforeEach
-    void setUp() {
-        cluster = new TestCluster(root);
-    }
-
-    @AfterEach
-    void tearDown() {
-        cluster.close();
-    }
-
-    private static FabricView view(ManagerServer server) {
-        return server.fabric().view();
-    }
-
+class ManagerServerTest extends ClusterTestBase {
     @Test
     void threeManagersConvergeOnSameState() throws Exception {
         ManagerServer first = cluster.init("m1");
@@ -81,8 +54,7 @@ class ManagerServerTest {
         List<List<Address>> addresses =
                 view(second).nodes().stream().map(node -> node.addresses()).toList();
         assertEquals(6, addresses.stream().flatMap(List::stream).distinct().count());
-        JsonNode status = ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m3"))
-                .call("GET", "/v1/status", null, JsonNode.class);
+        JsonNode status = cluster.operatorClient("m3").call("GET", "/v1/status", null, JsonNode.class);
         assertEquals("m3", status.path("manager").path("name").asString());
         assertEquals("m1", status.path("leader").path("name").asString());
     }
@@ -96,7 +68,7 @@ class ManagerServerTest {
         await().until(() -> second.fabric().log().status().voters().size() == 3);
         first.close();
 
-        ControlClient client = ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m2"));
+        ControlClient client = cluster.operatorClient("m2");
         JsonNode created = client.call("POST", "/v1/tokens", Map.of("role", "peer"), JsonNode.class);
         ManagerServer restarted = cluster.run("m1");
 
@@ -125,10 +97,9 @@ class ManagerServerTest {
     @Test
     void removedManagerStops() throws Exception {
         ManagerServer first = cluster.init("m1");
-        ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+        ManagerServer second = cluster.joinManager("m2", first);
 
-        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
-                .call("DELETE", "/v1/nodes/m2", null, Void.class);
+        cluster.operatorClient("m1").call("DELETE", "/v1/nodes/m2", null, Void.class);
 
         assertTrue(second.awaitStop());
         await().until(() -> first.fabric().log().status().voters().size() == 1);
@@ -160,32 +131,24 @@ class ManagerServerTest {
         partitioned.set(true);
         await().until(() -> third.fabric().log().status().connected().size() == 1);
 
-        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
-                .call("DELETE", "/v1/nodes/m3", null, Void.class);
+        cluster.operatorClient("m1").call("DELETE", "/v1/nodes/m3", null, Void.class);
 
         assertTrue(third.awaitStop());
         assertEquals(
-                3,
-                third.fabric().view().nodes().size(),
-                "the partitioned manager should not have replicated its own removal");
+                3, view(third).nodes().size(), "the partitioned manager should not have replicated its own removal");
     }
 
     @Test
     @Tag("integration")
     void managerThatMissedDemotionStopsOnceLeaderExists() throws Exception {
         List<FaultInjectingLog> logs = new ArrayList<>();
-        try (ManagerServer first = ManagerServer.init(
-                cluster.dataDirectory("m1"),
-                TestCluster.settings("m1"),
-                TestCluster.pools(),
-                stagedEnvironment(logs))) {
+        try (ManagerServer first = cluster.init("m1", faultInjectingEnvironment(logs))) {
             ManagerServer second =
-                    cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), stagedEnvironment(logs));
+                    cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), faultInjectingEnvironment(logs));
             FutureTask<Boolean> stopResult = new FutureTask<>(second::awaitStop);
             new Thread(stopResult).start();
             logs.get(1).fallBehind();
-            ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
-                    .call("DELETE", "/v1/nodes/m2", null, Void.class);
+            cluster.operatorClient("m1").call("DELETE", "/v1/nodes/m2", null, Void.class);
             await().until(() -> first.fabric().log().status().voters().size() == 1);
 
             logs.get(0).loseLeader();
@@ -198,15 +161,12 @@ class ManagerServerTest {
             assertTrue(
                     stopResult.get(30, TimeUnit.SECONDS),
                     "the removed manager should stop before the one-minute demotion timeout");
-            assertEquals(
-                    1,
-                    second.fabric().view().nodes().size(),
-                    "the removed manager should have applied its own removal");
+            assertEquals(1, view(second).nodes().size(), "the removed manager should have applied its own removal");
         }
     }
 
     /** Returns an environment that wraps each log in a {@link FaultInjectingLog} and adds it to the given list. */
-    private static ServerEnvironment stagedEnvironment(List<FaultInjectingLog> logs) {
+    private static ServerEnvironment faultInjectingEnvironment(List<FaultInjectingLog> logs) {
         return TestCluster.environment(config -> {
             FaultInjectingLog log = new FaultInjectingLog(ReplicatedLogFactory.jgroups(config));
             logs.add(log);
@@ -219,19 +179,20 @@ class ManagerServerTest {
         cluster.init("m1");
 
         for (String secret : List.of("sealing.key", "operator.json", "node/tls.key", "node/wireguard.json", "lock")) {
-            assertEquals(
-                    "rw-------",
-                    PosixFilePermissions.toString(Files.getPosixFilePermissions(
-                            cluster.dataDirectory("m1").resolve(secret))),
-                    secret);
+            assertEquals("rw-------", permissions(secret), secret);
         }
         for (String directory : List.of("", "node", "raft")) {
-            assertEquals(
-                    "rwx------",
-                    PosixFilePermissions.toString(Files.getPosixFilePermissions(
-                            cluster.dataDirectory("m1").resolve(directory))),
-                    directory);
+            assertEquals("rwx------", permissions(directory), directory);
         }
+    }
+
+    private String permissions(String file) throws IOException {
+        Path path = cluster.dataDirectory("m1").resolve(file);
+        return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
+    }
+
+    private static ManagerServer init(Path directory, ServerSettings settings) throws IOException {
+        return ManagerServer.init(directory, settings, TestCluster.pools(), TestCluster.environment());
     }
 
     @Test
@@ -262,12 +223,8 @@ class ManagerServerTest {
     void detectsPortConflictBeforeWritingFiles() throws Exception {
         ServerSettings settings = TestCluster.settings("m1");
         try (ServerSocket occupied = new ServerSocket(settings.port(), 1, InetAddress.getLoopbackAddress())) {
-            IOException error = assertThrows(
-                    IOException.class,
-                    () -> ManagerServer.init(
-                            cluster.dataDirectory("m1"), settings, TestCluster.pools(), TestCluster.environment()));
-
-            assertTrue(String.valueOf(error.getMessage()).contains("TCP port " + occupied.getLocalPort()));
+            String port = "TCP port " + occupied.getLocalPort();
+            assertFailure(IOException.class, port, () -> init(cluster.dataDirectory("m1"), settings));
         }
         assertFalse(Files.exists(cluster.dataDirectory("m1")));
     }
@@ -276,9 +233,7 @@ class ManagerServerTest {
     void initRejectsExistingDataDirectory() throws Exception {
         cluster.init("m1").close();
 
-        IOException error = assertThrows(IOException.class, () -> cluster.init("m1"));
-
-        assertTrue(String.valueOf(error.getMessage()).contains("fabric server run"));
+        assertFailure(IOException.class, "fabric server run", () -> cluster.init("m1"));
         assertTrue(Files.exists(cluster.dataDirectory("m1").resolve("settings.json")));
     }
 
@@ -309,9 +264,7 @@ class ManagerServerTest {
         Files.delete(dataDirectory.resolve("settings.json"));
         Files.writeString(dataDirectory.resolve("managers.json"), "{}");
 
-        IOException error = assertThrows(IOException.class, () -> cluster.init("m1"));
-
-        assertTrue(String.valueOf(error.getMessage()).contains("settings.json is missing"));
+        assertFailure(IOException.class, "settings.json is missing", () -> cluster.init("m1"));
         assertTrue(Files.exists(dataDirectory.resolve("raft")));
         assertTrue(Files.exists(dataDirectory.resolve("node/node.json")));
     }
@@ -330,11 +283,7 @@ class ManagerServerTest {
     @Test
     void stopsAndReportsCauseWhenReplicaHalts() throws Exception {
         List<FaultInjectingLog> logs = new ArrayList<>();
-        try (ManagerServer server = ManagerServer.init(
-                cluster.dataDirectory("m1"),
-                TestCluster.settings("m1"),
-                TestCluster.pools(),
-                stagedEnvironment(logs))) {
+        try (ManagerServer server = cluster.init("m1", faultInjectingEnvironment(logs))) {
             logs.get(0).halt(new IOException("no space left"));
 
             assertFalse(server.awaitStop());
@@ -347,29 +296,24 @@ class ManagerServerTest {
     @Test
     void rejectsWritesAndMarksReadsStaleWithoutQuorum() throws Exception {
         List<FaultInjectingLog> logs = new ArrayList<>();
-        try (ManagerServer server = ManagerServer.init(
-                cluster.dataDirectory("m1"),
-                TestCluster.settings("m1"),
-                TestCluster.pools(),
-                stagedEnvironment(logs))) {
+        try (ManagerServer server = cluster.init("m1", faultInjectingEnvironment(logs))) {
             logs.get(0).loseQuorum("a majority of the managers is unreachable");
             for (String[] readCommand :
                     new String[][] {{"node", "list"}, {"node", "show", "m1"}, {"token", "list"}, {"audit"}}) {
-                StringWriter warning = new StringWriter();
-                assertEquals(0, runCli(warning, readCommand));
-                assertTrue(
-                        warning.toString().startsWith("fabric: warning: this response may be stale"),
-                        warning.toString());
-                assertEquals(1, warning.toString().lines().count());
+                CapturedCliResult read = CapturedCliResult.executeIn(cluster.dataDirectory("m1"), readCommand);
+                assertExitCode(0, read);
+                assertTrue(read.err().startsWith("fabric: warning: this response may be stale"), read.err());
+                assertEquals(1, read.err().lines().count());
             }
-            StringWriter err = new StringWriter();
             long startNanos = System.nanoTime();
 
-            assertEquals(1, runCli(err, "token", "create", "--role", "peer"));
+            CapturedCliResult write =
+                    CapturedCliResult.executeIn(cluster.dataDirectory("m1"), "token", "create", "--role", "peer");
+            assertExitCode(1, write);
             assertEquals(
                     "fabric: a majority of the managers is unreachable; if"
                             + " the unreachable managers are permanently lost, run: fabric server recover",
-                    err.toString().strip());
+                    write.err().strip());
             assertTrue(
                     System.nanoTime() - startNanos < Duration.ofSeconds(5).toNanos(),
                     "the write should fail within 5 s instead of being retried");
@@ -380,16 +324,12 @@ class ManagerServerTest {
     @Test
     void joinWaitsForLeader() throws Exception {
         List<FaultInjectingLog> logs = new ArrayList<>();
-        try (ManagerServer server = ManagerServer.init(
-                cluster.dataDirectory("m1"),
-                TestCluster.settings("m1"),
-                TestCluster.pools(),
-                stagedEnvironment(logs))) {
+        try (ManagerServer server = cluster.init("m1", faultInjectingEnvironment(logs))) {
             String token = TestCluster.issueToken(server, Role.PEER, 1);
             FaultInjectingLog log = logs.get(0);
             log.loseQuorum("a majority of the managers is unreachable");
             CompletableFuture<TestPeer> joining =
-                    CompletableFuture.supplyAsync(() -> joinPeer(cluster.dataDirectory("p1"), token));
+                    CompletableFuture.supplyAsync(unchecked(() -> TestPeer.join(cluster.dataDirectory("p1"), token)));
             await().until(() -> log.rejectionCount() > 2);
             log.restoreQuorum();
 
@@ -400,46 +340,22 @@ class ManagerServerTest {
         }
     }
 
-    private static TestPeer joinPeer(Path directory, String token) {
-        try {
-            return TestPeer.join(directory, token);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private int runCli(StringWriter err, String... arguments) {
-        List<String> allArguments = new ArrayList<>(List.of(arguments));
-        allArguments.addAll(List.of("--data", cluster.dataDirectory("m1").toString()));
-        return FabricCommand.commandLine()
-                .setOut(new PrintWriter(new StringWriter(), true))
-                .setErr(new PrintWriter(err, true))
-                .execute(allArguments.toArray(String[]::new));
-    }
-
     @Test
     void rejectsDataDirectoryInUse() throws Exception {
         cluster.init("m1");
 
-        IOException error = assertThrows(
-                IOException.class,
-                () -> ManagerServer.run(
-                        cluster.dataDirectory("m1"), TestCluster.settings("m1"), TestCluster.environment()));
+        assertFailure(IOException.class, "in use", () -> runFirstManagerAs("m1"));
+    }
 
-        assertTrue(String.valueOf(error.getMessage()).contains("in use"));
+    private void runFirstManagerAs(String name) throws IOException {
+        ManagerServer.run(cluster.dataDirectory("m1"), TestCluster.settings(name), TestCluster.environment());
     }
 
     @Test
     void failsIfDataDirectoryCannotBeCreated() throws Exception {
         Path file = Files.writeString(root.resolve("file"), "not a directory");
 
-        assertThrows(
-                IOException.class,
-                () -> ManagerServer.init(
-                        file.resolve("data"),
-                        TestCluster.settings("m1"),
-                        TestCluster.pools(),
-                        TestCluster.environment()));
+        assertThrows(IOException.class, () -> init(file.resolve("data"), TestCluster.settings("m1")));
     }
 
     @Test
@@ -448,15 +364,10 @@ class ManagerServerTest {
         Files.createDirectory(dataDirectory);
         Files.writeString(dataDirectory.resolve("mine.txt"), "unrelated file");
 
-        assertThrows(
-                IllegalStateException.class,
-                () -> ManagerServer.init(
-                        dataDirectory,
-                        TestCluster.settings("m1"),
-                        TestCluster.pools(),
-                        TestCluster.environment(config -> {
-                            throw new IllegalStateException("simulated log failure");
-                        })));
+        ServerEnvironment broken = TestCluster.environment(config -> {
+            throw new IllegalStateException("simulated log failure");
+        });
+        assertThrows(IllegalStateException.class, () -> cluster.init("m1", broken));
 
         try (Stream<Path> remaining = Files.list(dataDirectory)) {
             assertEquals(List.of(dataDirectory.resolve("mine.txt")), remaining.toList());
@@ -467,10 +378,7 @@ class ManagerServerTest {
     void rejectsNameChangeOnRestart() throws Exception {
         cluster.init("m1").close();
 
-        assertThrows(
-                IOException.class,
-                () -> ManagerServer.run(
-                        cluster.dataDirectory("m1"), TestCluster.settings("m9"), TestCluster.environment()));
+        assertThrows(IOException.class, () -> runFirstManagerAs("m9"));
         assertEquals("m1", ManagerServer.settings(cluster.dataDirectory("m1")).name());
     }
 }

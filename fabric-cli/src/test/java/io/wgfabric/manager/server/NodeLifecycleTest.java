@@ -1,72 +1,41 @@
 package io.wgfabric.manager.server;
 
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.client.ControlException;
-import io.wgfabric.api.Cluster;
-import io.wgfabric.cli.FabricCommand;
+import io.wgfabric.cli.CapturedCliResult;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.state.FeatureLevels;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Tests the CLI commands that approve, quarantine and remove a node. */
 @Timeout(120)
 @Tag("integration")
-class NodeLifecycleTest {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
-    @SuppressWarnings("NullAway.Init")
-    private TestCluster cluster;
-
+class NodeLifecycleTest extends ClusterTestBase {
     @BeforeEach
     void start() throws IOException {
-        cluster = new TestCluster(root);
         ManagerServer server = cluster.init("m1");
-        await().atMost(Duration.ofSeconds(30))
-                .until(() ->
-                        server.fabric().view().cluster().map(Cluster::level).orElse(0) == FeatureLevels.LATEST);
-    }
-
-    @AfterEach
-    void stop() {
-        cluster.close();
+        await().atMost(Duration.ofSeconds(30)).until(() -> featureLevel(server) == FeatureLevels.LATEST);
     }
 
     private String runCli(int expectedExit, String... arguments) {
-        List<String> allArguments = new ArrayList<>(List.of(arguments));
-        allArguments.addAll(List.of("--data", cluster.dataDirectory("m1").toString()));
-        StringWriter out = new StringWriter();
-        StringWriter err = new StringWriter();
-        int status = FabricCommand.commandLine()
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(allArguments.toArray(String[]::new));
-        assertEquals(expectedExit, status, err.toString());
-        return out.toString() + err;
+        CapturedCliResult result = CapturedCliResult.executeIn(cluster.dataDirectory("m1"), arguments);
+        assertExitCode(expectedExit, result);
+        return result.out() + result.err();
     }
 
     private JsonNode json(String... arguments) {
-        List<String> allArguments = new ArrayList<>(List.of(arguments));
-        allArguments.addAll(List.of("-o", "json"));
-        return Json.mapper().readTree(runCli(0, allArguments.toArray(String[]::new)));
+        return Json.mapper().readTree(runCli(0, CapturedCliResult.concat(arguments, "-o", "json")));
     }
 
     @Test
@@ -119,19 +88,11 @@ class NodeLifecycleTest {
         JsonNode row = json("node", "show", "web-1");
         assertEquals("removed", row.path("status").asString());
         assertEquals("disk failure", row.path("cause").asString());
-        assertEquals(
-                "web-1",
-                json("token", "show", token.path("id").asString())
-                        .path("lineage")
-                        .get(0)
-                        .path("name")
-                        .asString());
+        JsonNode tokenRow = json("token", "show", token.path("id").asString());
+        assertEquals("web-1", tokenRow.at("/lineage/0/name").asString());
     }
 
-    /**
-     * Verifies that removing a node revokes its join token, unless the operator chooses to keep the token. A stolen
-     * machine must not be able to rejoin with its old token.
-     */
+    /** A stolen machine must not be able to rejoin with its old token. */
     @Test
     void removalRevokesJoinTokenUnlessKept() throws Exception {
         JsonNode token = json("token", "create", "--role", "peer", "--uses", "5");
@@ -152,15 +113,8 @@ class NodeLifecycleTest {
 
     @Test
     void tokenCreatePrintsNotBeforeTime() {
-        String text = runCli(
-                0,
-                "token",
-                "create",
-                "--role",
-                "peer",
-                "--not-before",
-                "2126-03-01T09:00:00+01:00",
-                "--needs-approval");
+        String notBefore = "2126-03-01T09:00:00+01:00";
+        String text = runCli(0, "token", "create", "--role", "peer", "--not-before", notBefore, "--needs-approval");
 
         assertTrue(text.contains("from 2126-03-01T08:00:00Z until "), text);
         assertTrue(text.contains("fabric node approve NODE"), text);

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.server;
 
+import static io.wgfabric.cli.CapturedCliResult.assertExitCode;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,11 +11,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
-import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.ManagerEndpoints;
-import io.wgfabric.cli.FabricCommand;
+import io.wgfabric.cli.CapturedCliResult;
+import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.state.FeatureLevels;
@@ -22,48 +23,24 @@ import io.wgfabric.manager.storage.PassphraseProvider;
 import io.wgfabric.manager.storage.SealingKeyFile;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
+import org.junit.jupiter.api.function.Executable;
 
-/**
- * Tests storage, passphrase protection and rotation of the key that encrypts the cluster's secrets. It covers running,
- * offline and crashed managers.
- */
+/** Tests storage, passphrase protection and rotation of the key that encrypts the cluster's secrets. */
 @Timeout(180)
 @Tag("integration")
-class SealingKeyTest {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
-    @SuppressWarnings("NullAway.Init")
-    private TestCluster cluster;
-
-    @BeforeEach
-    void setUp() {
-        cluster = new TestCluster(root);
-    }
-
-    @AfterEach
-    void tearDown() {
-        cluster.close();
-    }
-
+class SealingKeyTest extends ClusterTestBase {
     private static ServerEnvironment withPassphrase(@Nullable String passphrase) {
         return TestCluster.environment()
                 .withPassphrase(required -> passphrase == null ? null : passphrase.getBytes(StandardCharsets.UTF_8));
@@ -73,17 +50,8 @@ class SealingKeyTest {
         return cluster.dataDirectory(name).resolve("sealing.key");
     }
 
-    private byte[] readKey(String name) throws IOException {
-        return SealingKeyFile.open(keyFile(name), PassphraseProvider.NONE).sealingKey();
-    }
-
     private void rotate() throws IOException {
-        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
-                .call("POST", "/v1/sealing-key/rotate", null, Void.class);
-    }
-
-    private static FabricView view(ManagerServer server) {
-        return server.fabric().view();
+        cluster.operatorClient("m1").call("POST", "/v1/sealing-key/rotate", null, Void.class);
     }
 
     private static void awaitManagerKeys(ManagerServer server, int managers) {
@@ -98,14 +66,14 @@ class SealingKeyTest {
 
     /** Returns whether the key in a manager's key file decrypts all current cluster secrets. */
     private boolean hasCurrentKey(String name, ManagerServer server) throws IOException {
-        return SealingKeyRotation.unsealsAll(view(server), readKey(name));
+        return SealingKeyRotation.unsealsAll(view(server), cluster.sealingKey(name));
     }
 
     @Test
     void retriedRotationIsIdempotent() throws Exception {
         ManagerServer first = cluster.init("m1");
         awaitManagerKeys(first, 1);
-        ControlClient client = ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"));
+        ControlClient client = cluster.operatorClient("m1");
         String path = "/v1/sealing-key/rotate";
         String response = client.call("POST", path, null, String.class, "once");
         await().until(() -> hasCurrentKey("m1", first));
@@ -128,11 +96,10 @@ class SealingKeyTest {
         ManagerServer offline = cluster.join("m3", token);
         ManagerServer removed = cluster.join("m4", token);
         awaitManagerKeys(first, 4);
-        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
-                .call("DELETE", "/v1/nodes/m4", null, Void.class);
+        cluster.operatorClient("m1").call("DELETE", "/v1/nodes/m4", null, Void.class);
         assertTrue(removed.awaitStop());
-        byte[] before = readKey("m1");
-        assertArrayEquals(before, readKey("m4"));
+        byte[] before = cluster.sealingKey("m1");
+        assertArrayEquals(before, cluster.sealingKey("m4"));
         await().until(() -> first.fabric().log().status().voters().size() == 3);
         offline.close();
 
@@ -150,7 +117,7 @@ class SealingKeyTest {
 
         ManagerServer restarted = cluster.run("m3");
         await().until(() -> hasCurrentKey("m3", restarted));
-        ManagerServer lateJoiner = cluster.join("m5", TestCluster.issueToken(first, Role.MGMT, 1));
+        ManagerServer lateJoiner = cluster.joinManager("m5", first);
         assertTrue(hasCurrentKey("m5", lateJoiner));
         awaitManagerKeys(first, 4);
         rotate();
@@ -163,7 +130,7 @@ class SealingKeyTest {
         try {
             file.managerKey().unwrap("any", wrapped);
             return true;
-        } catch (io.wgfabric.core.crypto.CryptoException e) {
+        } catch (CryptoException e) {
             return false;
         }
     }
@@ -185,7 +152,7 @@ class SealingKeyTest {
         List<byte @Nullable []> tempContents = new ArrayList<>();
         tempContents.add(null);
         tempContents.add(new byte[0]);
-        tempContents.add(java.util.Arrays.copyOf(after, after.length / 2));
+        tempContents.add(Arrays.copyOf(after, after.length / 2));
         tempContents.add(after);
         for (byte[] tempContent : tempContents) {
             Files.write(keyFile("m1"), before);
@@ -215,8 +182,7 @@ class SealingKeyTest {
 
         cluster.run("m1").close();
         Path moved = Files.move(customPath, root.resolve("moved.key"));
-        IOException missing = assertThrows(IOException.class, () -> cluster.run("m1"));
-        assertTrue(String.valueOf(missing.getMessage()).contains("--sealing-key"), missing.getMessage());
+        assertFailure(IOException.class, "--sealing-key", () -> cluster.run("m1"));
         ManagerServer.run(cluster.dataDirectory("m1"), settings.withSealingKey(moved), TestCluster.environment())
                 .close();
         cluster.run("m1");
@@ -227,12 +193,9 @@ class SealingKeyTest {
         Path existing = Files.writeString(root.resolve("taken"), "something");
         ServerSettings settings = TestCluster.settings("m1").withSealingKey(existing);
 
-        IOException error = assertThrows(
-                IOException.class,
-                () -> ManagerServer.init(
-                        cluster.dataDirectory("m1"), settings, TestCluster.pools(), TestCluster.environment()));
-
-        assertTrue(String.valueOf(error.getMessage()).contains("already exists"), error.getMessage());
+        Executable init = () -> ManagerServer.init(
+                cluster.dataDirectory("m1"), settings, TestCluster.pools(), TestCluster.environment());
+        assertFailure(IOException.class, "already exists", init);
         assertEquals("something", Files.readString(existing));
         assertFalse(Files.exists(cluster.dataDirectory("m1")));
     }
@@ -243,9 +206,7 @@ class SealingKeyTest {
         for (String mode : List.of("rw-r-----", "rw----r--", "rw--w----")) {
             Files.setPosixFilePermissions(keyFile("m1"), PosixFilePermissions.fromString(mode));
 
-            IOException error = assertThrows(IOException.class, () -> cluster.run("m1"));
-
-            assertTrue(String.valueOf(error.getMessage()).contains("chmod 600"), error.getMessage());
+            assertFailure(IOException.class, "chmod 600", () -> cluster.run("m1"));
         }
         Files.setPosixFilePermissions(keyFile("m1"), PosixFilePermissions.fromString("r--------"));
         cluster.run("m1");
@@ -257,13 +218,12 @@ class SealingKeyTest {
         String token = TestCluster.issueToken(first, Role.MGMT, 1);
         Path customPath = root.resolve("m2.key");
 
+        ServerSettings settings = TestCluster.settings("m2").withSealingKey(customPath);
+        String altered = token.substring(0, token.length() - 6) + "AAAAAA";
+
         assertThrows(
                 ControlException.class,
-                () -> ManagerServer.join(
-                        cluster.dataDirectory("m2"),
-                        TestCluster.settings("m2").withSealingKey(customPath),
-                        token.substring(0, token.length() - 6) + "AAAAAA",
-                        TestCluster.environment()));
+                () -> ManagerServer.join(cluster.dataDirectory("m2"), settings, altered, TestCluster.environment()));
 
         assertFalse(Files.exists(customPath));
         assertFalse(Files.exists(cluster.dataDirectory("m2")));
@@ -288,110 +248,74 @@ class SealingKeyTest {
         second.close();
         byte[] before = Files.readAllBytes(keyFile("m2"));
 
-        IOException missing = assertThrows(IOException.class, () -> cluster.run("m2"));
-        assertTrue(String.valueOf(missing.getMessage()).contains("FABRIC_PASSPHRASE"), missing.getMessage());
-        IOException wrong = assertThrows(IOException.class, () -> cluster.run("m2", withPassphrase("battery stable")));
-        assertTrue(String.valueOf(wrong.getMessage()).contains("the passphrase is wrong"), wrong.getMessage());
+        assertFailure(IOException.class, "FABRIC_PASSPHRASE", () -> cluster.run("m2"));
+        assertFailure(
+                IOException.class,
+                "the passphrase is wrong",
+                () -> cluster.run("m2", withPassphrase("battery stable")));
         assertArrayEquals(before, Files.readAllBytes(keyFile("m2")));
         cluster.run("m2", withPassphrase("battery staple"));
     }
 
     @Test
     void shortPassphraseFailsInitWithoutLeavingFiles() {
-        IOException error = assertThrows(IOException.class, () -> cluster.init("m1", withPassphrase("short")));
-
-        assertTrue(String.valueOf(error.getMessage()).contains("8 to 1024"), error.getMessage());
+        assertFailure(IOException.class, "8 to 1024", () -> cluster.init("m1", withPassphrase("short")));
         assertFalse(Files.exists(cluster.dataDirectory("m1")));
     }
 
-    private record CliResult(int status, String out, String err) {}
+    private CapturedCliResult runCli(String manager, String... arguments) {
+        return CapturedCliResult.executeIn(cluster.dataDirectory(manager), arguments);
+    }
 
-    private static CliResult runCli(String... arguments) {
-        StringWriter out = new StringWriter();
-        StringWriter err = new StringWriter();
-        CommandLine commandLine = FabricCommand.commandLine();
-        commandLine.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
-        int status = commandLine.execute(arguments);
-        return new CliResult(status, out.toString(), err.toString());
+    private CapturedCliResult passphraseCommand(String... options) {
+        return runCli("m1", CapturedCliResult.concat(new String[] {"server", "passphrase"}, options));
     }
 
     @Test
     void setsChangesAndRemovesPassphraseOffline() throws Exception {
         ManagerServer server = cluster.init("m1");
-        String data = cluster.dataDirectory("m1").toString();
         String firstFile =
                 Files.writeString(root.resolve("one"), "first passphrase\n").toString();
         String secondFile =
                 Files.writeString(root.resolve("two"), "second passphrase").toString();
 
-        CliResult running = runCli("server", "passphrase", "--data", data, "--new-passphrase-file", firstFile);
-        assertEquals(1, running.status());
+        CapturedCliResult running = passphraseCommand("--new-passphrase-file", firstFile);
+        assertExitCode(1, running);
         assertTrue(running.err().contains("stop it first"), running.err());
         server.close();
-        byte[] key = readKey("m1");
+        byte[] key = cluster.sealingKey("m1");
 
-        assertEquals(
-                0,
-                runCli("server", "passphrase", "--data", data, "--new-passphrase-file", firstFile)
-                        .status());
+        assertExitCode(0, passphraseCommand("--new-passphrase-file", firstFile));
         byte[] locked = Files.readAllBytes(keyFile("m1"));
-        CliResult wrong = runCli(
-                "server",
-                "passphrase",
-                "--data",
-                data,
-                "--passphrase-file",
-                secondFile,
-                "--new-passphrase-file",
-                secondFile);
-        assertEquals(1, wrong.status());
+        CapturedCliResult wrong =
+                passphraseCommand("--passphrase-file", secondFile, "--new-passphrase-file", secondFile);
+        assertExitCode(1, wrong);
         assertEquals(1, wrong.err().lines().count(), wrong.err());
         assertTrue(wrong.err().contains("the passphrase is wrong"), wrong.err());
         assertArrayEquals(locked, Files.readAllBytes(keyFile("m1")));
-        assertEquals(
-                0,
-                runCli(
-                                "server",
-                                "passphrase",
-                                "--data",
-                                data,
-                                "--passphrase-file",
-                                firstFile,
-                                "--new-passphrase-file",
-                                secondFile)
-                        .status());
+        assertExitCode(0, passphraseCommand("--passphrase-file", firstFile, "--new-passphrase-file", secondFile));
         assertNotEquals(
-                0,
-                runCli("server", "passphrase", "--data", data, "--passphrase-file", firstFile, "--remove")
-                        .status());
-        assertEquals(
-                0,
-                runCli("server", "passphrase", "--data", data, "--passphrase-file", secondFile, "--remove")
-                        .status());
-        assertArrayEquals(key, readKey("m1"));
-        assertEquals(2, runCli("server", "passphrase", "--data", data).status());
+                0, passphraseCommand("--passphrase-file", firstFile, "--remove").exitCode());
+        assertExitCode(0, passphraseCommand("--passphrase-file", secondFile, "--remove"));
+        assertArrayEquals(key, cluster.sealingKey("m1"));
+        assertExitCode(2, passphraseCommand());
     }
 
     @Test
     void rotateCommandRequiresAdmin() throws Exception {
         ManagerServer server = cluster.init("m1");
-        String data = cluster.dataDirectory("m1").toString();
 
-        CliResult result = runCli("server", "rotate-sealing-key", "--data", data);
-        assertEquals(0, result.status(), result.err());
+        CapturedCliResult result = runCli("m1", "server", "rotate-sealing-key");
+        assertExitCode(0, result);
         assertTrue(result.out().contains("generation 2"), result.out());
-        String status = runCli("status", "--data", data).out();
+        String status = runCli("m1", "status").out();
         assertTrue(status.contains("Sealing key   generation 2"), status);
         assertTrue(status.contains("Feature level " + FeatureLevels.LATEST + "\n"), status);
 
-        cluster.join("m2", TestCluster.issueToken(server, Role.MGMT, 1));
+        cluster.joinManager("m2", server);
         // The second manager has no operator file, so the CLI authenticates with the manager's certificate.
-        CliResult error = runCli(
-                "server",
-                "rotate-sealing-key",
-                "--data",
-                cluster.dataDirectory("m2").toString());
-        assertEquals(1, error.status());
+        CapturedCliResult error = runCli("m2", "server", "rotate-sealing-key");
+        assertExitCode(1, error);
         assertTrue(error.err().contains("permission denied"), error.err());
     }
 }

@@ -14,6 +14,7 @@ import io.wgfabric.api.Cluster;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
+import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.core.backup.Backup;
@@ -29,7 +30,6 @@ import io.wgfabric.core.wire.PresharedKeyRequest;
 import io.wgfabric.core.wire.PresharedKeyResponse;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.OperatorFile;
-import io.wgfabric.manager.storage.PassphraseProvider;
 import io.wgfabric.manager.storage.SealingKeyFile;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -79,7 +79,7 @@ import tools.jackson.databind.JsonNode;
 class SecretLeakTest {
     private static final Pattern WIREGUARD_KEY = Pattern.compile("[A-Za-z0-9+/]{43}=");
 
-    /** The positive control for metrics. They contain no caller input, so the scan must find a built-in metric. */
+    /** A built-in metric that the scan must find, as a positive control, because metrics contain no caller input. */
     private static final String METRICS_MARKER = "fabric_http_rejections_total{reason=\"token-malformed\"}";
 
     private static final String HEADERS_END = "\n\n";
@@ -88,13 +88,10 @@ class SecretLeakTest {
     private final String marker = "control-" + randomHex(8);
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private Path root;
 
-    @SuppressWarnings("NullAway.Init")
     private TestCluster cluster;
 
-    @SuppressWarnings("NullAway.Init")
     private CapturedLog log;
 
     @BeforeEach
@@ -128,9 +125,7 @@ class SecretLeakTest {
         ManagerServer second = TestPeer.withRetry(() -> cluster.join("m2", managerToken));
         String peerToken = TestCluster.issueToken(first, Role.PEER, 1);
         TestPeer.withRetry(() -> TestPeer.join(cluster.dataDirectory(marker), peerToken));
-        byte[] sealingKey = SealingKeyFile.open(
-                        cluster.dataDirectory("m2").resolve("sealing.key"), PassphraseProvider.NONE)
-                .sealingKey();
+        byte[] sealingKey = cluster.sealingKey("m2");
         registerToken("manager token", managerToken);
         registerToken("peer token", peerToken);
         enablePresharedKeys(first);
@@ -163,10 +158,7 @@ class SecretLeakTest {
         assertSecretsOnlyInOwnerFiles();
     }
 
-    /**
-     * Returns what the scan should find in each output: only the deliberately planted marker string. A token or session
-     * appears only in the response that creates it.
-     */
+    /** Returns what the scan should find in each output: mostly just the harmless marker string. */
     private static Map<String, Set<String>> expectedFindings(Set<String> outputs) {
         Map<String, Set<String>> expected = new TreeMap<>();
         for (String source : outputs) {
@@ -191,21 +183,20 @@ class SecretLeakTest {
         return expected;
     }
 
-    /**
-     * Registers a token's signature with the scanner as a secret to search for. The claims are not secret, because they
-     * are useless without it.
-     */
+    /** Registers a join token's signature, without which the token is useless, as a secret to search for. */
     private void registerToken(String name, String token) {
         scanner.register(name, token.substring(token.lastIndexOf('.') + 1));
         assertEquals(Set.of(name), scanner.scan("x" + token + "y"));
     }
 
+    private String adminCredential() throws IOException {
+        Path file = DataDirectory.operatorFile(cluster.dataDirectory("m1"));
+        return OperatorFile.read(file).credential();
+    }
+
     private void registerKeys(ManagerServer server, byte[] sealingKey) throws IOException {
         scanner.register("sealing key", sealingKey);
-        scanner.registerCredential(
-                "operator",
-                OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
-                        .credential());
+        scanner.registerCredential("operator", adminCredential());
         SecretCipher sealer = new SecretCipher(sealingKey);
         server.fabric().view().sealedSecrets().forEach((name, ciphertext) -> {
             byte[] secret = sealer.unseal(name, ciphertext);
@@ -221,15 +212,12 @@ class SecretLeakTest {
 
     /** Enables pre-shared keys and fetches one with the peer's credentials. */
     private void enablePresharedKeys(ManagerServer server) throws Exception {
-        String admin = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
-                .credential();
+        String admin = adminCredential();
         send(server, "PUT", "/v1/mesh/preshared-keys", admin, "{\"on\":true}");
         NodeStore peer = new NodeStore(cluster.dataDirectory(marker));
-        PresharedKeyRequest.PeerPair pair = new PresharedKeyRequest.PeerPair(
-                1,
-                peer.publicKeys().main(),
-                server.self().id(),
-                server.self().keys().main());
+        PublicKey managerKey = server.self().keys().main();
+        var pair = new PresharedKeyRequest.PeerPair(
+                1, peer.publicKeys().main(), server.self().id(), managerKey);
         PresharedKeyResponse response = TestPeer.withRetry(
                 NodeClientFactory.of(peer),
                 "POST",
@@ -252,13 +240,9 @@ class SecretLeakTest {
         assertEquals(2, count, "expected one private key per interface slot");
     }
 
-    /**
-     * Signs in to the web UI, makes valid and invalid requests with the cookie, and signs out. Only the first response
-     * may contain the cookie.
-     */
+    /** Collects a manager's responses while signing in to the web UI, using the session and signing out. */
     private void collectSessionResponses(ManagerServer server, Map<String, byte[]> outputs) throws Exception {
-        String admin = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
-                .credential();
+        String admin = adminCredential();
         byte[] signInResponse = send(server, "POST", "/v1/session", admin, null);
         Matcher cookie = Pattern.compile("(__Host-fabric=)([A-Za-z0-9_-]{43})")
                 .matcher(new String(signInResponse, StandardCharsets.UTF_8));
@@ -287,8 +271,7 @@ class SecretLeakTest {
     /** Collects a manager's responses to an admin and to invalid credentials. */
     private void collectApiResponses(ManagerServer server, byte[] sealingKey, Map<String, byte[]> outputs)
             throws Exception {
-        String admin = OperatorFile.read(DataDirectory.operatorFile(cluster.dataDirectory("m1")))
-                .credential();
+        String admin = adminCredential();
         byte[] created = send(server, "POST", "/v1/tokens", admin, "{\"role\":\"peer\"}");
         Matcher token = Pattern.compile("\"token\":\"([^\"]+)\"").matcher(new String(created, StandardCharsets.UTF_8));
         assertTrue(token.find());
@@ -341,10 +324,8 @@ class SecretLeakTest {
 
     /** Returns the stack trace of the error that a node reports when its join is rejected. */
     private static byte[] joinErrorTrace(ManagerServer server, String token) {
-        ControlClient client = new ControlClient(
-                TlsContexts.context(trust(server)),
-                List.of("127.0.0.1:" + server.settings().port()),
-                null);
+        List<String> managers = List.of("127.0.0.1:" + server.settings().port());
+        ControlClient client = new ControlClient(TlsContexts.context(trust(server)), managers, null);
         ControlException error = assertThrows(
                 ControlException.class,
                 () -> client.call("POST", "/v1/join", joinRequest(token, KeyPairs.generateP256()), JoinResponse.class));
@@ -409,10 +390,7 @@ class SecretLeakTest {
         assertEquals(expected, findings);
     }
 
-    /**
-     * Verifies that no secret appears in the world-readable process list. The environment, which only the owner can
-     * read, does.
-     */
+    /** Secrets belong in a process's environment, which only its owner can read, not on its command line. */
     @Test
     @Tag("integration")
     void processListContainsNoSecrets() throws Exception {
@@ -421,14 +399,10 @@ class SecretLeakTest {
         try (ManagerProcess first = new ManagerProcess(root, marker);
                 ManagerProcess second = new ManagerProcess(root, marker + "2")) {
             first.init(Map.of("FABRIC_PASSPHRASE", passphrase));
-            String token = TestPeer.withRetry(
-                            ManagerApiClientFactory.forDataDirectory(first.dataDirectory()),
-                            "POST",
-                            "/v1/tokens",
-                            Map.of("role", "mgmt", "uses", 1),
-                            JsonNode.class)
-                    .path("token")
-                    .asString("");
+            ControlClient admin = ManagerApiClientFactory.forDataDirectory(first.dataDirectory());
+            Map<String, Object> request = Map.of("role", "mgmt", "uses", 1);
+            JsonNode created = TestPeer.withRetry(admin, "POST", "/v1/tokens", request, JsonNode.class);
+            String token = created.path("token").asString("");
             second.join(token, Map.of());
             registerToken("token", token);
 

@@ -33,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the client against an embedded manager on a random loopback address. */
 @Timeout(120)
-@SuppressWarnings("NullAway.Init")
 class FabricClientTest {
     @TempDir
     private Path directory;
@@ -84,9 +83,8 @@ class FabricClientTest {
         NewOperator created =
                 client.createOperator("dashboard", AccessLevel.VIEWER).value();
         FabricClient viewer = FabricClient.open(Files.writeString(directory.resolve("viewer.json"), created.file()));
-        assertEquals(
-                403,
-                assertThrows(FabricClientException.class, viewer::removePolicy).status());
+        FabricClientException forbidden = assertThrows(FabricClientException.class, viewer::removePolicy);
+        assertEquals(403, forbidden.status());
 
         client.revokeOperator("dashboard");
         FabricClientException revoked = assertThrows(FabricClientException.class, viewer::listNodes);
@@ -94,9 +92,8 @@ class FabricClientTest {
 
         server.stop(0);
         FabricClient offline = FabricClient.open(directory.resolve("operator.json"));
-        assertEquals(
-                "unreachable",
-                assertThrows(FabricClientException.class, offline::getStatus).type());
+        FabricClientException unreachable = assertThrows(FabricClientException.class, offline::getStatus);
+        assertEquals("unreachable", unreachable.type());
     }
 
     @Test

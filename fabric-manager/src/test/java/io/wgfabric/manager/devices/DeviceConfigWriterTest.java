@@ -67,17 +67,12 @@ class DeviceConfigWriterTest {
     private static String deviceConfig(String host, String allowed, boolean preshared) {
         GatewaySettings gateways =
                 new GatewaySettings(KEY.publicKey(), host, 51_822, List.of(Address.parse("10.120.0.2")));
-        return new DeviceConfigWriter(
-                        new DeviceConfig(
-                                NodeId.of(1),
-                                new NodeName("phone"),
-                                List.of(Address.parse("10.120.0.3")),
-                                "fabric.internal",
-                                gateways,
-                                preshared ? Bytes.of(KEY.secretBytes()) : null,
-                                Stream.of(allowed.split(" ")).map(Prefix::parse).toList()),
-                        KEY)
-                .conf();
+        List<Address> addresses = List.of(Address.parse("10.120.0.3"));
+        Bytes psk = preshared ? Bytes.of(KEY.secretBytes()) : null;
+        List<Prefix> routes = Stream.of(allowed.split(" ")).map(Prefix::parse).toList();
+        DeviceConfig config = new DeviceConfig(
+                NodeId.of(1), new NodeName("phone"), addresses, "fabric.internal", gateways, psk, routes);
+        return new DeviceConfigWriter(config, KEY).conf();
     }
 
     /** Returns a configuration's settings, normalized for order, key case and IPv6 notation. */
@@ -115,9 +110,8 @@ class DeviceConfigWriterTest {
     })
     void androidAppRejectsUnsupportedSettings(String key, String replacement) {
         String file = deviceConfig("vpn", "10.120.0.0/16", false).replaceFirst(key + " = .*", replacement);
-        assertTrue(String.valueOf(assertThrows(InvocationTargetException.class, () -> roundTrip(file))
-                        .getCause())
-                .contains("BadConfigException"));
+        Exception error = assertThrows(InvocationTargetException.class, () -> roundTrip(file));
+        assertTrue(String.valueOf(error.getCause()).contains("BadConfigException"));
     }
 
     @Test

@@ -43,11 +43,8 @@ class WgQuickServerConfigTest {
 
     @Test
     void errorIncludesLineNumberButNoSecret() {
-        assertEquals(
-                "line 6: missing or invalid PresharedKey in this section",
-                assertThrows(
-                                IllegalArgumentException.class,
-                                () -> WgQuickServerConfig.parse(SERVER + "[Peer]\nPresharedKey = secret\n" + PEER))
-                        .getMessage());
+        String file = SERVER + "[Peer]\nPresharedKey = secret\n" + PEER;
+        Exception error = assertThrows(IllegalArgumentException.class, () -> WgQuickServerConfig.parse(file));
+        assertEquals("line 6: missing or invalid PresharedKey in this section", error.getMessage());
     }
 }

@@ -26,10 +26,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks that the software ships no secrets and never generates the same one twice. docs/SECURITY.md lists the related
- * vulnerabilities.
- */
+/** Checks that the software ships no secrets and never generates the same one twice (see docs/SECURITY.md). */
 class FreshInstallSecretsTest {
     private static final int NONCE_HEX_LENGTH = 24;
 
@@ -117,7 +114,7 @@ class FreshInstallSecretsTest {
             nonces.add(Bytes.of(lock.encrypt(secret).nonce()).hex());
         }
         try (TestManager manager = TestManager.start()) {
-            for (Bytes sealed : manager.context.fabric().view().sealedSecrets().values()) {
+            for (Bytes sealed : manager.view().sealedSecrets().values()) {
                 nonces.add(nonce(sealed));
                 count++;
             }

@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertProblem;
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -7,24 +9,10 @@ import io.wgfabric.api.Command;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-class IpAddressResourceTest {
-    private final TestManager manager = TestManager.start();
-
-    @AfterEach
-    void stop() {
-        manager.close();
-    }
-
-    private JsonNode get(String path) throws Exception {
-        TestResponse response = manager.operatorClient().send("GET", path);
-        assertEquals(200, response.status(), response.body());
-        return response.json();
-    }
-
+class IpAddressResourceTest extends ManagerTestBase {
     private TestResponse reserve(String address, String name) throws Exception {
         return manager.operatorClient().send("POST", "/v1/ipam/reservations", Map.of("address", address, "name", name));
     }
@@ -33,7 +21,7 @@ class IpAddressResourceTest {
     void reservedAddressIsListedAndAssignedToItsNode() throws Exception {
         TestResponse response = reserve("10.0.7.7", "db-1");
 
-        assertEquals(201, response.status(), response.body());
+        assertStatus(201, response);
         assertEquals("reserved", response.json().path("state").asString());
         assertEquals("db-1", response.json().path("reservedFor").asString());
         TestManager.JoinedNode node = manager.join("db-1");
@@ -56,8 +44,8 @@ class IpAddressResourceTest {
         TestResponse freed = manager.operatorClient().send("DELETE", "/v1/ipam/addresses/" + address);
         assertEquals("free", freed.json().path("state").asString(), freed.body());
         TestResponse retry = manager.operatorClient().send("DELETE", "/v1/ipam/addresses/" + address);
-        assertEquals(404, retry.status());
-        assertEquals("address-unknown", retry.slug());
+        assertStatus(404, retry);
+        assertProblem("address-unknown", retry);
     }
 
     @Test
@@ -67,7 +55,7 @@ class IpAddressResourceTest {
         TestResponse retry =
                 manager.operatorClient().send("POST", "/v1/ipam/pools", Map.of("pool", "fd00:7::/64"), "once");
 
-        assertEquals(201, response.status(), response.body());
+        assertStatus(201, response);
         assertEquals(response.body(), retry.body());
         JsonNode pools = get("/v1/ipam/pools").path("items");
         assertEquals(2, pools.size());
@@ -84,7 +72,7 @@ class IpAddressResourceTest {
             Map.of(), Map.of("pool", "10.9.0.1/16"), Map.of("pool", "8.8.8.0/24"), Map.of("pool", "10.0.4.0/24"), "[]"
         }) {
             TestResponse response = manager.operatorClient().send("POST", "/v1/ipam/pools", body);
-            assertEquals("invalid", response.slug(), response.body());
+            assertProblem("invalid", response);
         }
         for (Object body : new Object[] {
             Map.of("address", "10.0.0.9"),
@@ -94,19 +82,11 @@ class IpAddressResourceTest {
             Map.of("address", "10.0.0.9", "name", "no name"),
         }) {
             TestResponse response = manager.operatorClient().send("POST", "/v1/ipam/reservations", body);
-            assertEquals("invalid", response.slug(), response.body());
+            assertProblem("invalid", response);
         }
-        assertEquals("address-taken", reserve("10.0.0.1", "db-1").slug());
-        assertEquals(
-                "invalid",
-                manager.operatorClient()
-                        .send("DELETE", "/v1/ipam/addresses/here")
-                        .slug());
-        assertEquals(
-                "invalid",
-                manager.operatorClient()
-                        .send("GET", "/v1/ipam/addresses?after=x")
-                        .slug());
+        assertProblem("address-taken", reserve("10.0.0.1", "db-1"));
+        assertProblem("invalid", manager.operatorClient().send("DELETE", "/v1/ipam/addresses/here"));
+        assertProblem("invalid", manager.operatorClient().send("GET", "/v1/ipam/addresses?after=x"));
     }
 
     @Test

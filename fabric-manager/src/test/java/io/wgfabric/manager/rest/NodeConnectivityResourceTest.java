@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertProblem;
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -11,47 +13,26 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-/** Tests the node connectivity reports that managers build from heartbeats. */
-class NodeConnectivityResourceTest {
-    @SuppressWarnings("NullAway.Init")
-    private TestManager manager;
-
-    @SuppressWarnings("NullAway.Init")
+class NodeConnectivityResourceTest extends ManagerTestBase {
     private TestManager.JoinedNode left;
 
-    @SuppressWarnings("NullAway.Init")
     private TestManager.JoinedNode right;
 
     @BeforeEach
     void start() throws Exception {
-        manager = TestManager.start();
         left = manager.join("left");
         right = manager.join("right");
         sendHeartbeat(right, List.of());
     }
 
-    @AfterEach
-    void stop() {
-        manager.close();
-    }
-
     private void sendHeartbeat(TestManager.JoinedNode node, List<TunnelReport> pairs) throws Exception {
         Heartbeat heartbeat =
                 new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0, null, null, null, null, null, pairs);
-        assertEquals(
-                200,
-                manager.clientFor(node).send("POST", "/v1/heartbeat", heartbeat).status());
-    }
-
-    private JsonNode get(String path) throws Exception {
-        TestResponse response = manager.operatorClient().send("GET", path);
-        assertEquals(200, response.status(), response.body());
-        return response.json();
+        assertStatus(200, manager.clientFor(node).send("POST", "/v1/heartbeat", heartbeat));
     }
 
     private List<String> reportedPairs(NodeId node) throws Exception {
@@ -96,7 +77,7 @@ class NodeConnectivityResourceTest {
         TestResponse quarantined =
                 manager.operatorClient().send("POST", "/v1/nodes/right/quarantine", Map.of("reason", "test"));
 
-        assertEquals(200, quarantined.status());
+        assertStatus(200, quarantined);
         assertEquals(0, get("/v1/nodes/left/pairs").path("items").size());
         assertEquals(List.of(), reportedPairs(left.id()));
     }
@@ -108,14 +89,11 @@ class NodeConnectivityResourceTest {
         JsonNode second =
                 get("/v1/mesh/pairs?limit=1&after=" + first.path("next").asString());
         assertFalse(first.path("items").equals(second.path("items")));
-        assertEquals(
+        assertProblem(
                 "invalid",
                 manager.operatorClient()
-                        .send("GET", "/v1/mesh/pairs?limit=" + (NodeConnectivityResource.MAX_NODES + 1))
-                        .slug());
-        assertEquals(
-                404,
-                manager.operatorClient().send("GET", "/v1/nodes/nobody/pairs").status());
+                        .send("GET", "/v1/mesh/pairs?limit=" + (NodeConnectivityResource.MAX_NODES + 1)));
+        assertStatus(404, manager.operatorClient().send("GET", "/v1/nodes/nobody/pairs"));
     }
 
     @Test

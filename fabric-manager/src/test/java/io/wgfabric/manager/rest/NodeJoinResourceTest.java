@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertProblem;
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -36,21 +38,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class NodeJoinResourceTest {
-    private final TestManager manager = TestManager.start();
-
-    @AfterEach
-    void stop() {
-        manager.close();
-    }
-
-    private TestResponse join(JoinRequest request) throws Exception {
-        return manager.anonymousClient().send("POST", "/v1/join", request);
-    }
-
+class NodeJoinResourceTest extends ManagerTestBase {
     private static JoinRequest request(String token, Role role) {
         return TestManager.joinRequest(token, role, null, KeyPairs.generateP256());
     }
@@ -81,25 +71,20 @@ class NodeJoinResourceTest {
         assertEquals(List.of("127.0.0.1:2"), joinResponse.replication());
     }
 
-    /** Verifies that a new node can take the name of an offline ephemeral node, as when a container restarts. */
     @Test
     void newNodeTakesOverNameOfOfflineEphemeralNode() throws Exception {
         TestResponse token = manager.operatorClient()
                 .send("POST", "/v1/tokens", Map.of("role", "peer", "ephemeral", true, "uses", 5));
         String text = token.json().path("token").asString();
-        TestResponse first = join(TestManager.joinRequest(text, Role.PEER, "web-1", KeyPairs.generateP256()));
-        assertEquals(200, first.status(), first::body);
+        TestResponse first = postJoin(peerJoinRequest(text, "web-1"));
+        assertStatus(200, first);
 
         // The offline timer starts when the manager first checks a node, so trigger that before advancing the clock.
-        manager.context
-                .fabric()
-                .view()
-                .nodes()
-                .forEach(node -> manager.context.presence().silentSince(node.id()));
+        manager.view().nodes().forEach(node -> manager.context.presence().silentSince(node.id()));
 
         CompletableFuture<TestResponse> second = CompletableFuture.supplyAsync(() -> {
             try {
-                return join(TestManager.joinRequest(text, Role.PEER, "web-1", KeyPairs.generateP256()));
+                return postJoin(peerJoinRequest(text, "web-1"));
             } catch (Exception e) {
                 throw new CompletionException(e);
             }
@@ -108,10 +93,10 @@ class NodeJoinResourceTest {
         manager.join("web-2");
         assertFalse(second.isDone());
         manager.clock.advance(NodePresenceTracker.OFFLINE_AFTER);
-        assertEquals(200, second.get(10, TimeUnit.SECONDS).status());
+        assertStatus(200, second.get(10, TimeUnit.SECONDS));
         assertEquals(
                 1,
-                manager.context.fabric().view().nodes().stream()
+                manager.view().nodes().stream()
                         .filter(node -> node.name().text().equals("web-1"))
                         .count());
     }
@@ -121,8 +106,8 @@ class NodeJoinResourceTest {
         TokenIssuer.IssuedToken token = manager.issueToken(Role.PEER, 5);
         JoinRequest request = request(token.text(), Role.PEER);
 
-        JoinResponse first = Json.mapper().readValue(join(request).body(), JoinResponse.class);
-        JoinResponse second = Json.mapper().readValue(join(request).body(), JoinResponse.class);
+        JoinResponse first = Json.mapper().readValue(postJoin(request).body(), JoinResponse.class);
+        JoinResponse second = Json.mapper().readValue(postJoin(request).body(), JoinResponse.class);
 
         assertEquals(first.node().id(), second.node().id());
         assertEquals(1, useCount(token));
@@ -134,7 +119,7 @@ class NodeJoinResourceTest {
         ExecutorService clients = Executors.newFixedThreadPool(8);
         List<Future<TestResponse>> responses = new ArrayList<>();
         for (int i = 0; i < 16; i++) {
-            responses.add(clients.submit(() -> join(request(token.text(), Role.PEER))));
+            responses.add(clients.submit(() -> postJoin(request(token.text(), Role.PEER))));
         }
         List<String> rejections = new ArrayList<>();
         for (Future<TestResponse> response : responses) {
@@ -149,23 +134,19 @@ class NodeJoinResourceTest {
         assertEquals(1, useCount(token));
     }
 
-    /**
-     * Verifies that excess join rejections are aggregated in the audit log, and that valid retries succeed. The holder
-     * of an exhausted token must not be able to flush other entries out of the audit log.
-     */
+    /** The holder of a used-up token must not be able to flush other entries out of the audit log. */
     @Test
     void excessRejectionsAreAggregatedAndRetriesStillSucceed() throws Exception {
         TokenIssuer.IssuedToken token = manager.issueToken(Role.PEER, 1);
         KeyPair keyPair = KeyPairs.generateP256();
         JoinRequest winner = TestManager.joinRequest(token.text(), Role.PEER, null, keyPair);
-        TestResponse admitted = join(winner);
-        assertEquals(200, admitted.status());
+        TestResponse admitted = postJoin(winner);
+        assertStatus(200, admitted);
         int excess = 20;
         TestRestClient anonymous = manager.anonymousClient();
         for (int i = 0; i < RejectionAggregator.MAX_AUDITED_PER_TOKEN + excess; i++) {
             JoinRequest loser = TestManager.joinRequest(token.text(), Role.PEER, null, keyPair);
-            assertEquals(
-                    "token-used-up", anonymous.send("POST", "/v1/join", loser).slug());
+            assertProblem("token-used-up", anonymous.send("POST", "/v1/join", loser));
         }
 
         assertEquals(
@@ -179,18 +160,16 @@ class NodeJoinResourceTest {
                         .map(AuditEntry::detail)
                         .filter(detail -> detail.endsWith("token-used-up"))
                         .toList()));
-        TestResponse retry = join(winner);
+        TestResponse retry = postJoin(winner);
         assertEquals(200, retry.status(), "retrying the successful join should succeed");
         assertEquals(admitted.json().path("node"), retry.json().path("node"));
-        assertEquals(
-                200,
-                join(request(manager.issueToken(Role.PEER, 1).text(), Role.PEER))
-                        .status(),
-                "joining with another token should succeed");
+        TestResponse withOtherToken =
+                postJoin(request(manager.issueToken(Role.PEER, 1).text(), Role.PEER));
+        assertEquals(200, withOtherToken.status(), "joining with another token should succeed");
     }
 
     private List<AuditEntry> auditEntries(String action, String outcome) {
-        FabricView view = manager.context.fabric().view();
+        FabricView view = manager.view();
         return Stream.concat(view.audit().stream(), view.routineAudit().stream())
                 .filter(entry ->
                         entry.action().equals(action) && entry.outcome().equals(outcome))
@@ -198,18 +177,13 @@ class NodeJoinResourceTest {
     }
 
     private int useCount(TokenIssuer.IssuedToken token) {
-        return manager.context
-                .fabric()
-                .view()
-                .token(token.token().id())
-                .orElseThrow()
-                .used();
+        return manager.view().token(token.token().id()).orElseThrow().used();
     }
 
     private void assertRejected(String slug, int status, JoinRequest request) throws Exception {
-        FabricView before = manager.context.fabric().view();
-        TestResponse response = join(request);
-        FabricView after = manager.context.fabric().view();
+        FabricView before = manager.view();
+        TestResponse response = postJoin(request);
+        FabricView after = manager.view();
 
         assertEquals(slug, response.slug());
         assertEquals(status, response.status());
@@ -235,10 +209,8 @@ class NodeJoinResourceTest {
     @Test
     void rejectsTokenFromOtherCluster() throws Exception {
         try (TestManager other = TestManager.start()) {
-            assertRejected(
-                    "token-wrong-cluster",
-                    403,
-                    request(other.issueToken(Role.PEER, 1).text(), Role.PEER));
+            String token = other.issueToken(Role.PEER, 1).text();
+            assertRejected("token-wrong-cluster", 403, request(token, Role.PEER));
         }
     }
 
@@ -261,62 +233,48 @@ class NodeJoinResourceTest {
     @Test
     void rejectsExhaustedToken() throws Exception {
         TokenIssuer.IssuedToken token = manager.issueToken(Role.PEER, 1);
-        assertEquals(200, join(request(token.text(), Role.PEER)).status());
+        assertStatus(200, postJoin(request(token.text(), Role.PEER)));
 
         assertRejected("token-used-up", 403, request(token.text(), Role.PEER));
     }
 
     @Test
     void rejectsManagerWithPeerToken() throws Exception {
-        assertRejected(
-                "token-wrong-role",
-                403,
-                request(manager.issueToken(Role.PEER, 1).text(), Role.MGMT));
+        String token = manager.issueToken(Role.PEER, 1).text();
+        assertRejected("token-wrong-role", 403, request(token, Role.MGMT));
     }
 
     @Test
     void rejectsDuplicateName() throws Exception {
         manager.join("twin");
-        KeyPair tls = KeyPairs.generateP256();
-
-        assertRejected(
-                "name-taken",
-                409,
-                TestManager.joinRequest(manager.issueToken(Role.PEER, 1).text(), Role.PEER, "twin", tls));
+        String token = manager.issueToken(Role.PEER, 1).text();
+        assertRejected("name-taken", 409, peerJoinRequest(token, "twin"));
     }
 
     @Test
     void reportsUnknownFieldByName() throws Exception {
-        String json = Json.mapper()
-                .writeValueAsString(TestManager.joinRequest(
-                        manager.issueToken(Role.PEER, 1).text(), Role.PEER, "new", KeyPairs.generateP256()));
+        String token = manager.issueToken(Role.PEER, 1).text();
+        String json = Json.mapper().writeValueAsString(peerJoinRequest(token, "new"));
 
-        TestResponse response =
-                manager.anonymousClient().send("POST", "/v1/join", "{\"surprise\":1," + json.substring(1));
+        TestResponse response = postJoin("{\"surprise\":1," + json.substring(1));
 
-        assertEquals(400, response.status());
+        assertStatus(400, response);
         assertEquals("unknown field 'surprise'", response.json().path("detail").asString());
     }
 
     @Test
     void reportsInvalidValueWithFieldAndReason() throws Exception {
-        TestResponse response = manager.anonymousClient().send("POST", "/v1/join", "{\"keys\":{\"main\":\"short\"}}");
+        TestResponse response = postJoin("{\"keys\":{\"main\":\"short\"}}");
 
-        assertEquals(400, response.status());
+        assertStatus(400, response);
         String detail = response.json().path("detail").asString();
         assertTrue(detail.startsWith("field 'keys.main': invalid public key: expected 44"), detail);
     }
 
     @Test
     void rejectsMissingFields() throws Exception {
-        assertEquals(
-                "invalid",
-                manager.anonymousClient().send("POST", "/v1/join", "{}").slug());
-        assertEquals(
-                "invalid",
-                manager.anonymousClient().send("POST", "/v1/join", "").slug());
-        assertEquals(
-                "invalid",
-                manager.anonymousClient().send("POST", "/v1/join", "not json").slug());
+        assertProblem("invalid", postJoin("{}"));
+        assertProblem("invalid", postJoin(""));
+        assertProblem("invalid", postJoin("not json"));
     }
 }

@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertProblem;
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -8,11 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
-import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
-import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.Heartbeat;
-import io.wgfabric.core.wire.JoinResponse;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
@@ -22,59 +21,23 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
 /** Tests a node's lifecycle from join to removal, as seen by operators and by the node itself. */
 @Timeout(120)
-class NodeLifecycleTest {
+class NodeLifecycleTest extends ManagerTestBase {
     private static final Heartbeat HEARTBEAT = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0);
-
-    private final TestManager manager = TestManager.start();
-
-    @AfterEach
-    void stop() {
-        manager.close();
-    }
-
-    private JsonNode get(String path) throws Exception {
-        TestResponse response = manager.operatorClient().send("GET", path);
-        assertEquals(200, response.status(), response.body());
-        return response.json();
-    }
 
     private JsonNode createToken(Map<String, Object> body) throws Exception {
         TestResponse response = manager.operatorClient().send("POST", "/v1/tokens", body);
-        assertEquals(201, response.status(), response.body());
+        assertStatus(201, response);
         return response.json();
     }
 
-    private TestManager.JoinedNode join(String token, String name) throws Exception {
-        KeyPair keyPair = KeyPairs.generateP256();
-        TestResponse response = manager.anonymousClient()
-                .send("POST", "/v1/join", TestManager.joinRequest(token, Role.PEER, name, keyPair));
-        assertEquals(200, response.status(), response.body());
-        JoinResponse joinResponse = Json.mapper().readValue(response.body(), JoinResponse.class);
-        return new TestManager.JoinedNode(
-                joinResponse.node().id(),
-                name,
-                keyPair,
-                TlsContexts.context(
-                        keyPair.getPrivate(),
-                        Certificates.decode(joinResponse.certificate()),
-                        Certificates.decode(joinResponse.authorities().get(0).certificate()),
-                        manager.trust()),
-                joinResponse);
-    }
-
-    private TestManager.JoinedNode joinPending(String name) throws Exception {
-        return join(
-                createToken(Map.of("role", "peer", "needsApproval", true))
-                        .path("token")
-                        .asString(),
-                name);
+    private void join(String token, String name) throws Exception {
+        manager.join(name, Role.PEER, token);
     }
 
     private BufferedReader watch(TestManager.JoinedNode node) throws Exception {
@@ -93,7 +56,7 @@ class NodeLifecycleTest {
 
     @Test
     void pendingNodeCanReadOnlyItsOwnState() throws Exception {
-        TestManager.JoinedNode node = joinPending("new");
+        TestManager.JoinedNode node = manager.joinPending("new");
         manager.join("other");
 
         assertNull(node.joinResponse().netmap());
@@ -104,7 +67,7 @@ class NodeLifecycleTest {
         assertEquals("pending approval", row.path("cause").asString());
         assertEquals(
                 "token " + node.joinResponse().node().token(), row.path("by").asString());
-        assertEquals(200, client.send("POST", "/v1/heartbeat", HEARTBEAT).status());
+        assertStatus(200, client.send("POST", "/v1/heartbeat", HEARTBEAT));
         for (String path : List.of("/v1/netmap", "/v1/status")) {
             assertEquals("node-pending", client.send("GET", path).slug(), path);
         }
@@ -120,36 +83,28 @@ class NodeLifecycleTest {
 
     @Test
     void approvalIsDeliveredOnExistingStream() throws Exception {
-        TestManager.JoinedNode node = joinPending("new");
+        TestManager.JoinedNode node = manager.joinPending("new");
         try (BufferedReader lines = watch(node)) {
             assertTrue(nextMessage(lines).path("pending").asString().endsWith("fabric node approve new"));
 
             TestResponse response = manager.operatorClient().send("POST", "/v1/nodes/new/approve");
 
-            assertEquals(200, response.status());
+            assertStatus(200, response);
             assertEquals("suspect", get("/v1/nodes/new").path("status").asString());
             assertTrue(nextMessage(lines).path("netmap").isString());
         }
-        assertEquals(200, manager.clientFor(node).send("GET", "/v1/netmap").status());
-        assertEquals(
-                "node-wrong-state",
-                manager.operatorClient().send("POST", "/v1/nodes/new/approve").slug());
-        assertEquals(
-                404,
-                manager.operatorClient()
-                        .send("POST", "/v1/nodes/nobody/approve")
-                        .status());
+        assertStatus(200, manager.clientFor(node).send("GET", "/v1/netmap"));
+        assertProblem("node-wrong-state", manager.operatorClient().send("POST", "/v1/nodes/new/approve"));
+        assertStatus(404, manager.operatorClient().send("POST", "/v1/nodes/nobody/approve"));
     }
 
     @Test
     void pendingNodeIsNotifiedOfRemoval() throws Exception {
-        TestManager.JoinedNode node = joinPending("new");
+        TestManager.JoinedNode node = manager.joinPending("new");
         try (BufferedReader lines = watch(node)) {
             assertTrue(nextMessage(lines).has("pending"));
 
-            assertEquals(
-                    204,
-                    manager.operatorClient().send("DELETE", "/v1/nodes/new").status());
+            assertStatus(204, manager.operatorClient().send("DELETE", "/v1/nodes/new"));
 
             assertTrue(nextMessage(lines).path("gone").asString().startsWith("removed"));
         }
@@ -157,15 +112,11 @@ class NodeLifecycleTest {
 
     @Test
     void pendingNodeReceivesNoNetmapUntilApproved() throws Exception {
-        TestManager.JoinedNode node = joinPending("new");
+        TestManager.JoinedNode node = manager.joinPending("new");
         try (BufferedReader lines = watch(node)) {
             assertTrue(nextMessage(lines).has("pending"));
             manager.join("other");
-            assertEquals(
-                    200,
-                    manager.operatorClient()
-                            .send("POST", "/v1/nodes/new/approve")
-                            .status());
+            assertStatus(200, manager.operatorClient().send("POST", "/v1/nodes/new/approve"));
 
             JsonNode first = nextMessage(lines);
 
@@ -182,8 +133,8 @@ class NodeLifecycleTest {
         TestResponse response =
                 manager.operatorClient().send("POST", "/v1/tokens", Map.of("role", "mgmt", "needsApproval", true));
 
-        assertEquals(400, response.status());
-        assertEquals("invalid", response.slug());
+        assertStatus(400, response);
+        assertProblem("invalid", response);
     }
 
     @Test
@@ -201,23 +152,18 @@ class NodeLifecycleTest {
         assertEquals(
                 since.plus(Duration.ofHours(2)),
                 Instant.parse(row.path("statusUntil").asString()));
-        assertEquals(
+        assertProblem(
                 "invalid",
                 manager.operatorClient()
-                        .send("POST", "/v1/nodes/peer/quarantine", Map.of("reason", "odd", "seconds", 0))
-                        .slug());
+                        .send("POST", "/v1/nodes/peer/quarantine", Map.of("reason", "odd", "seconds", 0)));
     }
 
     @Test
     void removedNodeIsListedWithAllParameter() throws Exception {
         TestManager.JoinedNode peer = manager.join("peer");
-        assertEquals(
-                204,
-                manager.operatorClient()
-                        .send("DELETE", "/v1/nodes/peer?reason=disk%20died")
-                        .status());
+        assertStatus(204, manager.operatorClient().send("DELETE", "/v1/nodes/peer?reason=disk%20died"));
 
-        assertEquals(404, manager.operatorClient().send("GET", "/v1/nodes/peer").status());
+        assertStatus(404, manager.operatorClient().send("GET", "/v1/nodes/peer"));
         for (String idOrName : List.of("peer", peer.id().text())) {
             JsonNode row = get("/v1/nodes/" + idOrName + "?all=true");
             assertEquals("removed", row.path("status").asString());
@@ -251,8 +197,8 @@ class NodeLifecycleTest {
     void revokingUnknownTokenReturnsNotFound() throws Exception {
         TestResponse response = manager.operatorClient().send("DELETE", "/v1/tokens/t-0123456789abc");
 
-        assertEquals(404, response.status());
-        assertEquals("token-unknown", response.slug());
+        assertStatus(404, response);
+        assertProblem("token-unknown", response);
     }
 
     @Test
@@ -262,24 +208,17 @@ class NodeLifecycleTest {
         KeyPair keyPair = KeyPairs.generateP256();
         Object request = TestManager.joinRequest(token.path("token").asString(), Role.PEER, "early", keyPair);
 
-        TestResponse early = manager.anonymousClient().send("POST", "/v1/join", request);
-        assertEquals(403, early.status());
-        assertEquals("token-not-yet-valid", early.slug());
+        TestResponse early = postJoin(request);
+        assertStatus(403, early);
+        assertProblem("token-not-yet-valid", early);
         manager.clock.advance(Duration.ofSeconds(3601));
         join(token.path("token").asString(), "intime");
         manager.clock.advance(Duration.ofMinutes(10));
-        TestResponse late = manager.anonymousClient()
-                .send(
-                        "POST",
-                        "/v1/join",
-                        TestManager.joinRequest(
-                                token.path("token").asString(), Role.PEER, "late", KeyPairs.generateP256()));
-        assertEquals("token-expired", late.slug());
-        assertEquals(
+        TestResponse late = postJoin(peerJoinRequest(token.path("token").asString(), "late"));
+        assertProblem("token-expired", late);
+        assertProblem(
                 "invalid",
-                manager.operatorClient()
-                        .send("POST", "/v1/tokens", Map.of("role", "peer", "notBefore", "tomorrow"))
-                        .slug());
+                manager.operatorClient().send("POST", "/v1/tokens", Map.of("role", "peer", "notBefore", "tomorrow")));
     }
 
     @Test
@@ -295,27 +234,17 @@ class NodeLifecycleTest {
             foreign = other.issueToken(Role.PEER, 1).text();
         }
         String valid = createToken(Map.of("role", "peer")).path("token").asString();
-        Map<String, String> expectedSlugs = Map.of(
-                used.path("token").asString(),
-                "token-used-up",
-                revoked.path("token").asString(),
-                "token-revoked",
-                mgmt.path("token").asString(),
-                "token-wrong-role",
-                foreign,
-                "token-wrong-cluster",
-                valid.substring(0, valid.length() - 6) + "AAAAAA",
-                "token-malformed",
-                "nonsense",
-                "token-malformed");
+        Map<String, String> expectedSlugs = Map.ofEntries(
+                Map.entry(used.path("token").asString(), "token-used-up"),
+                Map.entry(revoked.path("token").asString(), "token-revoked"),
+                Map.entry(mgmt.path("token").asString(), "token-wrong-role"),
+                Map.entry(foreign, "token-wrong-cluster"),
+                Map.entry(valid.substring(0, valid.length() - 6) + "AAAAAA", "token-malformed"),
+                Map.entry("nonsense", "token-malformed"));
         for (Map.Entry<String, String> entry : expectedSlugs.entrySet()) {
-            TestResponse response = manager.anonymousClient()
-                    .send(
-                            "POST",
-                            "/v1/join",
-                            TestManager.joinRequest(entry.getKey(), Role.PEER, null, KeyPairs.generateP256()));
+            TestResponse response = postJoin(peerJoinRequest(entry.getKey(), null));
             assertEquals(entry.getValue(), response.slug(), response.body());
-            assertEquals(403, response.status());
+            assertStatus(403, response);
         }
         manager.context.refusals().flush(manager.context.fabric(), "test");
         String audit = get("/v1/audit?limit=100").toString() + get("/v1/audit?limit=100&nodes=true");

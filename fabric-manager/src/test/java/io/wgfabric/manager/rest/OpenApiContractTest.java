@@ -17,27 +17,18 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /** Tests the OpenAPI document and the guarantees that it makes for all routes. */
-class OpenApiContractTest {
-    private TestManager manager;
-
+class OpenApiContractTest extends ManagerTestBase {
     private OpenApiValidator openApi;
 
     @BeforeEach
     void start() throws Exception {
-        manager = TestManager.start();
         ApiCallerFixture.registerManagerKey(manager);
         openApi = OpenApiValidator.of(manager);
-    }
-
-    @AfterEach
-    void stop() {
-        manager.close();
     }
 
     @Test
@@ -85,18 +76,14 @@ class OpenApiContractTest {
         List<TunnelReport> pairs = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             NodeId node = ApiCallerFixture.newNode(manager);
-            manager.context
-                    .presence()
-                    .recordHeartbeat(node, new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0));
+            Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0);
+            manager.context.presence().recordHeartbeat(node, heartbeat);
             pairs.add(TunnelReport.direct(node, null)); // null: the handshake age would change between responses
             manager.issueToken(Role.PEER, 1);
         }
-        manager.context
-                .presence()
-                .recordHeartbeat(
-                        manager.context.self(),
-                        new Heartbeat(
-                                1, Revision.ZERO, Revision.ZERO, "1", "test", 3, null, null, null, null, null, pairs));
+        Heartbeat withPairs =
+                new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 3, null, null, null, null, null, pairs);
+        manager.context.presence().recordHeartbeat(manager.context.self(), withPairs);
         TestRestClient operator = manager.operatorClient();
         int lists = 0;
         for (String route : openApi.routes()) {
@@ -136,8 +123,8 @@ class OpenApiContractTest {
             AuthorizedCaller caller = authorizedCaller(route);
             String body = SampleRequests.body(route, manager);
             String path = SampleRequests.path(route, caller.node().text(), manager);
-            TestResponse first = send(caller.client(), route, path, body, key);
-            TestResponse retry = send(caller.client(), route, path, body, key);
+            TestResponse first = caller.client().send(method(route), path, body, key);
+            TestResponse retry = caller.client().send(method(route), path, body, key);
 
             assertEquals(first.status(), retry.status(), route + ": " + retry.body());
             assertEquals(first.body(), retry.body(), route);
@@ -148,7 +135,8 @@ class OpenApiContractTest {
                     ? SampleRequests.path(
                             route, ApiCallerFixture.newNode(manager).text(), manager)
                     : path;
-            TestResponse other = send(caller.client(), route, otherPath, SampleRequests.body(route, manager), key);
+            TestResponse other =
+                    caller.client().send(method(route), otherPath, SampleRequests.body(route, manager), key);
             assertEquals("request-id-reused", other.slug(), route + ": " + other.body());
         }
         assertTrue(idempotentRoutes >= 8, "expected at least 8 routes that accept an Idempotency-Key");
@@ -191,10 +179,5 @@ class OpenApiContractTest {
 
     private static String method(String route) {
         return route.substring(0, route.indexOf(' '));
-    }
-
-    private static TestResponse send(
-            TestRestClient client, String route, String path, @Nullable String body, String key) throws Exception {
-        return client.send(method(route), path, body, key);
     }
 }

@@ -24,10 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Validates the OpenAPI document against the official OpenAPI and JSON Schema meta-schemas bundled with Vert.x, and
- * against rules of the specification that a schema cannot express.
- */
+/** Validates the OpenAPI document against the official meta-schemas and other rules of the specification. */
 class OpenApiSchemaTest {
     private static final String OPEN_API = "https://spec.openapis.org/oas/3.1/schema/2022-10-07";
     private static final String JSON_SCHEMA = "https://json-schema.org/draft/2020-12/schema";
@@ -55,7 +52,6 @@ class OpenApiSchemaTest {
         }
     }
 
-    /** Loads a bundled schema by its URI. */
     private static JsonSchema schema(String uri) throws IOException {
         String resource = uri.substring("https://".length());
         try (InputStream in = OpenApiSchemaTest.class.getClassLoader().getResourceAsStream(resource)) {

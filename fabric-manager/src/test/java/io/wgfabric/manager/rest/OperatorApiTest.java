@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertProblem;
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,30 +16,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-class OperatorApiTest {
-    private final TestManager manager = TestManager.start();
-
-    @AfterEach
-    void stop() {
-        manager.close();
-    }
-
-    private JsonNode get(String path) throws Exception {
-        TestResponse response = manager.operatorClient().send("GET", path);
-        assertEquals(200, response.status(), response.body());
-        return response.json();
-    }
-
+class OperatorApiTest extends ManagerTestBase {
     @Test
     void createdTokenIncludesJoinCommand() throws Exception {
         TestResponse response = manager.operatorClient()
                 .send("POST", "/v1/tokens", Map.of("role", "peer", "ttlSeconds", 60, "tags", List.of("a")));
 
-        assertEquals(201, response.status());
+        assertStatus(201, response);
         String token = response.json().path("token").asString();
         assertEquals(
                 "fabric peer join --token " + token,
@@ -56,7 +44,7 @@ class OperatorApiTest {
         TestResponse second = manager.operatorClient().send("POST", "/v1/tokens", body, "once");
 
         assertEquals(first.json().path("id"), second.json().path("id"));
-        assertEquals(1, manager.context.fabric().view().tokens().size());
+        assertEquals(1, manager.view().tokens().size());
     }
 
     @Test
@@ -64,8 +52,8 @@ class OperatorApiTest {
         manager.operatorClient().send("POST", "/v1/tokens", Map.of("role", "peer"), "once");
         TestResponse other = manager.operatorClient().send("POST", "/v1/tokens", Map.of("role", "mgmt"), "once");
 
-        assertEquals("request-id-reused", other.slug());
-        assertEquals(409, other.status());
+        assertProblem("request-id-reused", other);
+        assertStatus(409, other);
     }
 
     @Test
@@ -85,7 +73,7 @@ class OperatorApiTest {
             assertEquals("invalid", response.slug(), body + ": " + response.body());
             assertFalse(response.body().contains("java"), response.body());
         }
-        assertTrue(manager.context.fabric().view().tokens().isEmpty());
+        assertTrue(manager.view().tokens().isEmpty());
     }
 
     @Test
@@ -97,21 +85,14 @@ class OperatorApiTest {
 
         assertEquals("revoked", response.json().path("state").asString());
         assertEquals("quarantined", get("/v1/nodes/peer").path("status").asString());
-        assertEquals(
-                200,
-                manager.operatorClient().send("POST", "/v1/nodes/peer/release").status());
+        assertStatus(200, manager.operatorClient().send("POST", "/v1/nodes/peer/release"));
         assertEquals("suspect", get("/v1/nodes/peer").path("status").asString());
     }
 
     @Test
     void unknownTokenIsNotFound() throws Exception {
-        assertEquals(
-                404,
-                manager.operatorClient()
-                        .send("GET", "/v1/tokens/t-0123456789abc")
-                        .status());
-        assertEquals(
-                "invalid", manager.operatorClient().send("GET", "/v1/tokens/x").slug());
+        assertStatus(404, manager.operatorClient().send("GET", "/v1/tokens/t-0123456789abc"));
+        assertProblem("invalid", manager.operatorClient().send("GET", "/v1/tokens/x"));
     }
 
     @Test
@@ -130,13 +111,8 @@ class OperatorApiTest {
         }
         assertEquals(3, pages);
         assertEquals(
-                manager.context.fabric().view().tokens().stream()
-                        .map(token -> token.id().text())
-                        .toList(),
-                ids);
-        assertEquals(
-                "invalid",
-                manager.operatorClient().send("GET", "/v1/tokens?limit=0").slug());
+                manager.view().tokens().stream().map(token -> token.id().text()).toList(), ids);
+        assertProblem("invalid", manager.operatorClient().send("GET", "/v1/tokens?limit=0"));
     }
 
     @Test
@@ -145,8 +121,8 @@ class OperatorApiTest {
 
         assertEquals(get("/v1/nodes/peer"), get("/v1/nodes/" + peer.id()));
         TestResponse unknown = manager.operatorClient().send("GET", "/v1/nodes/nobody");
-        assertEquals(404, unknown.status());
-        assertEquals("node-unknown", unknown.slug());
+        assertStatus(404, unknown);
+        assertProblem("node-unknown", unknown);
     }
 
     @Test
@@ -156,9 +132,7 @@ class OperatorApiTest {
         Heartbeat heartbeat =
                 new Heartbeat(1, new Revision(3), new Revision(2), "9.9", "kernel 1.0.0", 4, traffic, null);
 
-        assertEquals(
-                200,
-                manager.clientFor(peer).send("POST", "/v1/heartbeat", heartbeat).status());
+        assertStatus(200, manager.clientFor(peer).send("POST", "/v1/heartbeat", heartbeat));
 
         JsonNode row = get("/v1/nodes/peer");
         assertEquals("online", row.path("status").asString());
@@ -177,28 +151,22 @@ class OperatorApiTest {
     void removedNodeIsNotFound() throws Exception {
         manager.join("peer");
 
-        assertEquals(
-                204, manager.operatorClient().send("DELETE", "/v1/nodes/peer").status());
-        assertEquals(404, manager.operatorClient().send("GET", "/v1/nodes/peer").status());
-        assertEquals(
-                404, manager.operatorClient().send("DELETE", "/v1/nodes/peer").status());
+        assertStatus(204, manager.operatorClient().send("DELETE", "/v1/nodes/peer"));
+        assertStatus(404, manager.operatorClient().send("GET", "/v1/nodes/peer"));
+        assertStatus(404, manager.operatorClient().send("DELETE", "/v1/nodes/peer"));
     }
 
     @Test
     void nodeCanRemoveItself() throws Exception {
         TestManager.JoinedNode peer = manager.join("peer");
 
-        assertEquals(
-                204,
-                manager.clientFor(peer).send("DELETE", "/v1/nodes/" + peer.id()).status());
-        assertTrue(manager.context.fabric().view().node(peer.id()).isEmpty());
+        assertStatus(204, manager.clientFor(peer).send("DELETE", "/v1/nodes/" + peer.id()));
+        assertTrue(manager.view().node(peer.id()).isEmpty());
     }
 
     @Test
     void rejectsRemovalOfLastManager() throws Exception {
-        assertEquals(
-                "last-manager",
-                manager.operatorClient().send("DELETE", "/v1/nodes/m1").slug());
+        assertProblem("last-manager", manager.operatorClient().send("DELETE", "/v1/nodes/m1"));
     }
 
     /** Fakes a log status in which this manager and the others are voters, but only some are connected. */
@@ -228,15 +196,12 @@ class OperatorApiTest {
 
         for (String name : List.of("m1", "m2")) {
             TestResponse response = manager.operatorClient().send("DELETE", "/v1/nodes/" + name);
-            assertEquals(409, response.status());
-            assertEquals("quorum-at-risk", response.slug());
+            assertStatus(409, response);
+            assertProblem("quorum-at-risk", response);
         }
-        assertEquals(3, manager.context.fabric().view().nodes().size());
-        assertEquals(
-                204, manager.operatorClient().send("DELETE", "/v1/nodes/m3").status());
-        assertEquals(
-                404,
-                manager.operatorClient().send("DELETE", "/v1/nodes/" + third).status());
+        assertEquals(3, manager.view().nodes().size());
+        assertStatus(204, manager.operatorClient().send("DELETE", "/v1/nodes/m3"));
+        assertStatus(404, manager.operatorClient().send("DELETE", "/v1/nodes/" + third));
     }
 
     @Test
@@ -244,8 +209,7 @@ class OperatorApiTest {
         String second = manager.join("m2", Role.MGMT).id().text();
         fakeVoters(List.of(second), Set.of(second));
 
-        assertEquals(
-                204, manager.operatorClient().send("DELETE", "/v1/nodes/m2").status());
+        assertStatus(204, manager.operatorClient().send("DELETE", "/v1/nodes/m2"));
     }
 
     @Test
@@ -257,9 +221,7 @@ class OperatorApiTest {
                 manager.context.keyring().cluster().text(),
                 status.path("cluster").asString());
         assertEquals("m1", status.path("leader").path("name").asString());
-        assertEquals(
-                manager.context.fabric().view().digest().hex(),
-                status.path("digest").asString());
+        assertEquals(manager.view().digest().hex(), status.path("digest").asString());
         assertEquals(2, status.path("nodes").path("total").asInt());
         assertEquals("leader", status.path("managers").get(0).path("role").asString());
         assertEquals(manager.context.self().text(), status.path("voters").get(0).asString());
@@ -293,16 +255,13 @@ class OperatorApiTest {
     @Test
     void quorumLossRejectsWritesAndMarksReadsStale() throws Exception {
         String peer = manager.join("peer").id().text();
-        String token = manager.operatorClient()
-                .send("POST", "/v1/tokens", Map.of("role", "peer"))
-                .json()
-                .path("id")
-                .asString();
+        TestResponse created = manager.operatorClient().send("POST", "/v1/tokens", Map.of("role", "peer"));
+        String token = created.json().path("id").asString();
         manager.log.loseQuorum("no quorum (2 of 3 managers unreachable: m-b, m-c)");
         TestResponse rejected = manager.operatorClient().send("POST", "/v1/tokens", Map.of("role", "peer"));
 
-        assertEquals(503, rejected.status());
-        assertEquals("no-majority", rejected.slug());
+        assertStatus(503, rejected);
+        assertProblem("no-majority", rejected);
         assertEquals("1", rejected.retryAfter());
         assertEquals(
                 "no quorum (2 of 3 managers unreachable: m-b, m-c); if the unreachable"
@@ -314,8 +273,8 @@ class OperatorApiTest {
             assertEquals(200, read.status(), path);
             assertTrue(read.json().path("stale").asBoolean() && read.stale(), path);
         }
-        assertEquals(503, manager.anonymousClient().send("GET", "/readyz").status());
-        assertEquals(200, manager.anonymousClient().send("GET", "/healthz").status());
+        assertStatus(503, manager.anonymousClient().send("GET", "/readyz"));
+        assertStatus(200, manager.anonymousClient().send("GET", "/healthz"));
     }
 
     @Test
@@ -323,8 +282,8 @@ class OperatorApiTest {
         manager.context.fabric().log().close();
         TestResponse response = manager.operatorClient().send("POST", "/v1/tokens", Map.of("role", "peer"));
 
-        assertEquals(503, response.status());
-        assertEquals("unavailable", response.slug());
-        assertEquals(503, manager.anonymousClient().send("GET", "/healthz").status());
+        assertStatus(503, response);
+        assertProblem("unavailable", response);
+        assertStatus(503, manager.anonymousClient().send("GET", "/healthz"));
     }
 }

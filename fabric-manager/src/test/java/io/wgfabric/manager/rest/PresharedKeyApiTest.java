@@ -1,5 +1,6 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -16,29 +17,21 @@ import io.wgfabric.core.wire.PresharedKeyResponse;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests how managers distribute PSKs to nodes. */
-class PresharedKeyApiTest {
+class PresharedKeyApiTest extends ManagerTestBase {
     private static final PublicKey KEY_A = TestManager.newKey();
     private static final PublicKey KEY_B = TestManager.newKey();
 
-    private TestManager manager;
     private TestManager.JoinedNode nodeA;
     private TestManager.JoinedNode nodeB;
 
     @BeforeEach
     void joinTwoPeers() throws Exception {
-        manager = TestManager.start();
         nodeA = manager.join("one");
         nodeB = manager.join("other");
-    }
-
-    @AfterEach
-    void stop() {
-        manager.close();
     }
 
     private TestResponse setEnabled(boolean enabled) throws Exception {
@@ -53,7 +46,7 @@ class PresharedKeyApiTest {
 
     private List<Bytes> keys(TestManager.JoinedNode node, PeerPair... pairs) throws Exception {
         TestResponse response = requestKeys(node, List.of(pairs));
-        assertEquals(200, response.status(), response.body());
+        assertStatus(200, response);
         PresharedKeyResponse body = Json.mapper().readValue(response.body(), PresharedKeyResponse.class);
         body.keys().forEach(entry -> {
             assertEquals(32, entry.key().length());
@@ -72,7 +65,7 @@ class PresharedKeyApiTest {
 
     @Test
     void onlyBothEndsOfPairGetSameKey() throws Exception {
-        assertEquals(200, setEnabled(true).status());
+        assertStatus(200, setEnabled(true));
         List<Bytes> key = keys(nodeA, pairFromA(1, KEY_A));
         assertEquals(1, key.size());
         assertEquals(key, keys(nodeB, pairFromB()));
@@ -82,20 +75,15 @@ class PresharedKeyApiTest {
         TestManager.JoinedNode third = manager.join("third");
         assertNotEquals(key, keys(third, pairFromA(1, KEY_A)));
         assertNotEquals(key, keys(third, pairFromB()));
-        assertEquals(
-                403,
-                manager.clientFor(third)
-                        .send(
-                                "POST",
-                                "/v1/nodes/" + nodeA.id() + "/preshared-keys",
-                                new PresharedKeyRequest(List.of(pairFromA(1, KEY_A))))
-                        .status());
+        PresharedKeyRequest asNodeA = new PresharedKeyRequest(List.of(pairFromA(1, KEY_A)));
+        assertStatus(
+                403, manager.clientFor(third).send("POST", "/v1/nodes/" + nodeA.id() + "/preshared-keys", asNodeA));
     }
 
     @Test
     void omitsUnknownPairs() throws Exception {
         assertEquals(List.of(), keys(nodeA, pairFromA(1, KEY_A)));
-        assertEquals(200, setEnabled(true).status());
+        assertStatus(200, setEnabled(true));
         PeerPair unknown = new PeerPair(1, KEY_A, NodeId.of(99), KEY_B);
         PeerPair selfPair = new PeerPair(1, KEY_A, nodeA.id(), KEY_B);
         assertEquals(
@@ -104,17 +92,17 @@ class PresharedKeyApiTest {
                         .size());
         manager.submit(new QuarantineNode(nodeB.id(), "lost"));
         assertEquals(List.of(), keys(nodeA, pairFromA(1, KEY_A)));
-        assertEquals(403, requestKeys(nodeB, List.of(pairFromB())).status());
+        assertStatus(403, requestKeys(nodeB, List.of(pairFromB())));
     }
 
     @Test
     void reenablingGeneratesNewSecret() throws Exception {
-        assertEquals(200, setEnabled(true).status());
+        assertStatus(200, setEnabled(true));
         List<Bytes> first = keys(nodeA, pairFromA(1, KEY_A));
-        assertEquals(200, setEnabled(false).status());
+        assertStatus(200, setEnabled(false));
         // No node's keys use the secret yet, so it is discarded immediately.
         assertEquals(List.of(), keys(nodeA, pairFromA(1, KEY_A)));
-        assertEquals(200, setEnabled(true).status());
+        assertStatus(200, setEnabled(true));
         List<Bytes> second = keys(nodeA, pairFromA(2, KEY_A));
         assertEquals(1, second.size());
         assertNotEquals(first, second);
@@ -123,11 +111,9 @@ class PresharedKeyApiTest {
     @Test
     void rejectsTooManyPairs() throws Exception {
         List<PeerPair> maxPairs = Collections.nCopies(Limits.MAX_PSKS_PER_REQUEST, pairFromA(1, KEY_A));
-        assertEquals(200, requestKeys(nodeA, maxPairs).status());
-        assertEquals(
-                400,
-                requestKeys(nodeA, Collections.nCopies(Limits.MAX_PSKS_PER_REQUEST + 1, pairFromA(1, KEY_A)))
-                        .status());
+        assertStatus(200, requestKeys(nodeA, maxPairs));
+        assertStatus(
+                400, requestKeys(nodeA, Collections.nCopies(Limits.MAX_PSKS_PER_REQUEST + 1, pairFromA(1, KEY_A))));
     }
 
     @Test
@@ -136,13 +122,7 @@ class PresharedKeyApiTest {
         assertEquals(true, response.json().path("presharedKeys").asBoolean());
         assertEquals(3, response.json().path("toBeRotated").asInt());
         manager.join("newcomer");
-        assertEquals(
-                3,
-                manager.operatorClient()
-                        .send("GET", "/v1/mesh")
-                        .json()
-                        .path("toBeRotated")
-                        .asInt());
+        assertEquals(3, get("/v1/mesh").path("toBeRotated").asInt());
         // The new node's keys are tied to a PSK, so disabling PSKs requires rotating them.
         assertEquals(1, setEnabled(false).json().path("toBeRotated").asInt());
     }

@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertProblem;
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,6 +20,7 @@ import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.ratelimit.RateLimiter;
+import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.manager.rest.auth.AuthFilter;
 import io.wgfabric.manager.rest.auth.OidcAuthenticator;
 import io.wgfabric.manager.rest.auth.WebUiSessionStore;
@@ -38,17 +41,15 @@ class RateLimitTest {
         try (TestManager manager = TestManager.start(5)) {
             TestRestClient anonymous = manager.anonymousClient();
             for (int i = 0; i < 5; i++) {
-                assertEquals(401, anonymous.send("GET", "/v1/nodes").status());
+                assertStatus(401, anonymous.send("GET", "/v1/nodes"));
             }
             TestResponse response = anonymous.send("GET", "/v1/nodes");
 
-            assertEquals("rate-limited", response.slug(), response.body());
+            assertProblem("rate-limited", response);
             assertEquals(ProblemDetails.RETRY_AFTER, response.retryAfter());
-            assertEquals(200, manager.operatorClient().send("GET", "/v1/nodes").status());
-            assertTrue(manager.operatorClient()
-                    .send("GET", "/metrics")
-                    .body()
-                    .contains("fabric_http_rejections_total{reason=\"rate-limited\"}"));
+            assertStatus(200, manager.operatorClient().send("GET", "/v1/nodes"));
+            String metrics = manager.operatorClient().send("GET", "/metrics").body();
+            assertTrue(metrics.contains("fabric_http_rejections_total{reason=\"rate-limited\"}"));
         }
     }
 
@@ -59,29 +60,20 @@ class RateLimitTest {
             for (int i = 0; i < 4; i++) {
                 sameAddress.send("GET", "/v1/nodes");
             }
-            assertEquals(429, sameAddress.send("GET", "/v1/nodes").status());
+            assertStatus(429, sameAddress.send("GET", "/v1/nodes"));
             KeyPair keyPair = KeyPairs.generateP256();
 
-            assertEquals(
-                    429,
-                    sameAddress
-                            .send("POST", "/v1/join", TestManager.joinRequest("guessed", Role.PEER, null, keyPair))
-                            .status());
-            assertEquals(429, sameAddress.send("POST", "/v1/join", "{}").status());
+            JoinRequest guessed = TestManager.joinRequest("guessed", Role.PEER, null, keyPair);
+            assertStatus(429, sameAddress.send("POST", "/v1/join", guessed));
+            assertStatus(429, sameAddress.send("POST", "/v1/join", "{}"));
             String token = manager.issueToken(Role.PEER, 1).text();
-            assertEquals(
-                    200,
-                    manager.anonymousClient()
-                            .send("POST", "/v1/join", TestManager.joinRequest(token, Role.PEER, null, keyPair))
-                            .status());
-            assertEquals(200, manager.anonymousClient().send("GET", "/healthz").status());
+            JoinRequest valid = TestManager.joinRequest(token, Role.PEER, null, keyPair);
+            assertStatus(200, manager.anonymousClient().send("POST", "/v1/join", valid));
+            assertStatus(200, manager.anonymousClient().send("GET", "/healthz"));
         }
     }
 
-    /**
-     * Verifies that a node's endpoint updates are rate-limited unless they change nothing. Each update is sent to all
-     * other nodes and adds an audit entry.
-     */
+    /** Endpoint updates are rate-limited because each one is sent to all other nodes and adds an audit entry. */
     @Test
     void throttlesEndpointUpdatesExceptNoOps() throws Exception {
         try (TestManager manager = TestManager.start()) {
@@ -89,7 +81,7 @@ class RateLimitTest {
             TestRestClient client = manager.clientFor(node);
             String path = "/v1/nodes/" + node.id() + "/reach";
             for (int i = 0; i < 2 * NodeResource.UPDATE_BURST; i++) {
-                assertEquals(200, client.send("PUT", path, endpointsBody(1)).status());
+                assertStatus(200, client.send("PUT", path, endpointsBody(1)));
             }
             int port = 2;
             TestResponse response = client.send("PUT", path, endpointsBody(port));
@@ -98,10 +90,10 @@ class RateLimitTest {
                 response = client.send("PUT", path, endpointsBody(port));
             }
 
-            assertEquals("rate-limited", response.slug(), response.body());
+            assertProblem("rate-limited", response);
             assertTrue(response.body().contains("is updated too often"), response.body());
             assertTrue(port > NodeResource.UPDATE_BURST, "throttled too early, at update " + port);
-            assertEquals(200, client.send("PUT", path, endpointsBody(port - 1)).status());
+            assertStatus(200, client.send("PUT", path, endpointsBody(port - 1)));
         }
     }
 
@@ -109,10 +101,7 @@ class RateLimitTest {
         return "{\"endpoints\":{\"addresses\":[\"192.0.2.9\"],\"mainPort\":" + port + ",\"sparePort\":51821}}";
     }
 
-    /**
-     * Verifies that writes by operators are rate-limited, but writes by admins are not. Creating ten thousand tokens
-     * would flush other entries out of the audit log.
-     */
+    /** An operator must not be able to flush the audit log by creating thousands of tokens. */
     @Test
     void throttlesOperatorWritesButNotAdminWrites() {
         ClusterId cluster = ClusterId.of(1);
@@ -150,11 +139,9 @@ class RateLimitTest {
             TestRestClient anonymous = manager.anonymousClient();
             KeyPair keyPair = KeyPairs.generateP256();
             for (int i = 0; i < 10; i++) {
-                assertEquals(
+                assertStatus(
                         200,
-                        anonymous
-                                .send("POST", "/v1/join", TestManager.joinRequest(token, Role.PEER, null, keyPair))
-                                .status());
+                        anonymous.send("POST", "/v1/join", TestManager.joinRequest(token, Role.PEER, null, keyPair)));
             }
         }
     }

@@ -28,33 +28,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the lifecycle of web UI sessions and their protection against cross-site requests. */
-class WebSessionTest {
-    private static final String TOKEN_REQUEST = "{\"role\":\"peer\"}";
+class WebSessionTest extends ManagerTestBase {
     private static final String[] SAME_ORIGIN_HEADERS = {CsrfGuard.HEADER, "1", "Sec-Fetch-Site", "same-origin"};
 
-    @SuppressWarnings("NullAway.Init")
-    private TestManager manager;
-
-    @SuppressWarnings("NullAway.Init")
-    private HttpClient http;
-
-    @BeforeEach
-    void start() {
-        manager = TestManager.start();
-        http = HttpClient.newBuilder()
-                .sslContext(TlsContexts.context(manager.trustIgnoringExpiry()))
-                .build();
-    }
-
-    @AfterEach
-    void stop() {
-        manager.close();
-    }
+    private final HttpClient http = HttpClient.newBuilder()
+            .sslContext(TlsContexts.context(manager.trustIgnoringExpiry()))
+            .build();
 
     private HttpResponse<String> send(String method, String path, String body, String... headers)
             throws IOException, InterruptedException {
@@ -81,6 +63,10 @@ class WebSessionTest {
 
     private int readStatus(String cookie) throws IOException, InterruptedException {
         return send("GET", "/v1/nodes", "", withCookie(cookie)).statusCode();
+    }
+
+    private HttpResponse<String> createToken(String... headers) throws IOException, InterruptedException {
+        return send("POST", "/v1/tokens", "{\"role\":\"peer\"}", headers);
     }
 
     private OperatorCredential createOperator(AccessLevel access) {
@@ -115,13 +101,8 @@ class WebSessionTest {
         String admin = cookie(signIn(manager.operator));
 
         assertEquals(200, readStatus(viewer));
-        assertEquals(
-                "not-allowed",
-                slug(send("POST", "/v1/tokens", TOKEN_REQUEST, withCookie(viewer, SAME_ORIGIN_HEADERS))));
-        assertEquals(
-                201,
-                send("POST", "/v1/tokens", TOKEN_REQUEST, withCookie(admin, SAME_ORIGIN_HEADERS))
-                        .statusCode());
+        assertEquals("not-allowed", slug(createToken(withCookie(viewer, SAME_ORIGIN_HEADERS))));
+        assertEquals(201, createToken(withCookie(admin, SAME_ORIGIN_HEADERS)).statusCode());
     }
 
     @Test
@@ -170,10 +151,7 @@ class WebSessionTest {
         manager.submit(new Command.RevokeOperator(other.id()));
 
         assertEquals(401, readStatus(cookie));
-        assertEquals(
-                401,
-                send("POST", "/v1/tokens", TOKEN_REQUEST, withCookie(cookie, SAME_ORIGIN_HEADERS))
-                        .statusCode());
+        assertEquals(401, createToken(withCookie(cookie, SAME_ORIGIN_HEADERS)).statusCode());
     }
 
     private HttpResponse<String> redeemLink(String code) throws IOException, InterruptedException {
@@ -189,10 +167,8 @@ class WebSessionTest {
         String cookie = cookie(redeemLink(code));
         assertEquals(200, readStatus(cookie));
         assertEquals(401, redeemLink(code).statusCode());
-        assertEquals(
-                403,
-                send("POST", "/v1/sign-in/links", "", withCookie(cookie, SAME_ORIGIN_HEADERS))
-                        .statusCode());
+        HttpResponse<String> link = send("POST", "/v1/sign-in/links", "", withCookie(cookie, SAME_ORIGIN_HEADERS));
+        assertEquals(403, link.statusCode());
 
         String expired = manager.newSignInCode();
         manager.clock.advance(WebUiSessionStore.LINK_LIFETIME);
@@ -203,11 +179,8 @@ class WebSessionTest {
     void providerOutageBlocksUsersButNotOperators() throws Exception {
         String[] idTokenHeader = {"Authorization", "Bearer eyJhbGciOiJSUzI1NiJ9.e30.AAAA"};
         assertEquals(401, send("GET", "/v1/nodes", "", idTokenHeader).statusCode());
-        manager.operatorClient()
-                .send(
-                        "PUT",
-                        "/v1/identity-provider",
-                        Objects.requireNonNull(SampleRequests.body("PUT /v1/identity-provider", manager)));
+        String provider = Objects.requireNonNull(SampleRequests.body("PUT /v1/identity-provider", manager));
+        manager.operatorClient().send("PUT", "/v1/identity-provider", provider);
 
         assertEquals("provider-failed", slug(send("GET", "/v1/nodes", "", idTokenHeader)));
         assertEquals("provider-failed", slug(send("GET", "/v1/sign-in?begin=browser", "", SAME_ORIGIN_HEADERS)));
@@ -246,7 +219,7 @@ class WebSessionTest {
     void rejectsCrossSiteRequests() throws Exception {
         String cookie = cookie(signIn(manager.operator));
         String ownOrigin = "https://127.0.0.1:" + manager.port();
-        int before = manager.context.fabric().view().tokens().size();
+        int before = manager.view().tokens().size();
         for (String[] headers : List.of(
                 withCookie(cookie),
                 withCookie(cookie, CsrfGuard.HEADER, "1"),
@@ -267,7 +240,7 @@ class WebSessionTest {
                         "Origin",
                         "https://example.org"),
                 withCookie(cookie, CsrfGuard.HEADER, "1", "Sec-Fetch-Site", "cross-site", "Origin", ownOrigin))) {
-            HttpResponse<String> rejected = send("POST", "/v1/tokens", TOKEN_REQUEST, headers);
+            HttpResponse<String> rejected = createToken(headers);
 
             assertEquals(
                     403,
@@ -275,19 +248,11 @@ class WebSessionTest {
                     List.of(headers).subList(2, headers.length).toString());
             assertEquals(ProblemType.CROSS_SITE.slug(), slug(rejected));
         }
-        assertEquals(
-                403,
-                send("GET", "/v1/nodes", "", withCookie(cookie, "Sec-Fetch-Site", "cross-site"))
-                        .statusCode());
-        assertEquals(before, manager.context.fabric().view().tokens().size());
-        assertEquals(
-                201,
-                send(
-                                "POST",
-                                "/v1/tokens",
-                                TOKEN_REQUEST,
-                                withCookie(cookie, CsrfGuard.HEADER, "1", "Origin", ownOrigin))
-                        .statusCode());
+        String[] crossSite = withCookie(cookie, "Sec-Fetch-Site", "cross-site");
+        assertEquals(403, send("GET", "/v1/nodes", "", crossSite).statusCode());
+        assertEquals(before, manager.view().tokens().size());
+        String[] sameOrigin = withCookie(cookie, CsrfGuard.HEADER, "1", "Origin", ownOrigin);
+        assertEquals(201, createToken(sameOrigin).statusCode());
     }
 
     @Test

@@ -28,10 +28,8 @@ import org.junit.jupiter.api.Test;
 class WebUiAssetsTest {
     private static final Pattern REFERENCE = Pattern.compile("(?:from |src=|href=)\"(\\./|/ui/|https?:)([^\"]*)\"");
 
-    @SuppressWarnings("NullAway.Init")
     private static TestManager manager;
 
-    @SuppressWarnings("NullAway.Init")
     private static HttpClient http;
 
     @BeforeAll

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.Agent;
-import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlClient;
@@ -15,48 +14,29 @@ import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.NetworkChange;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
-import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.core.wire.JoinResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Tests how a real agent behaves while it is pending approval or quarantined by a real manager. */
 @Timeout(180)
-class AgentAdmissionTest {
+class AgentAdmissionTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
-    @SuppressWarnings("NullAway.Init")
-    private TestCluster cluster;
-
-    @SuppressWarnings("NullAway.Init")
     private ControlClient operator;
 
     @BeforeEach
     void start() throws Exception {
-        cluster = new TestCluster(root);
         cluster.init("m1");
-        operator = ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"));
-    }
-
-    @AfterEach
-    void stop() {
-        cluster.close();
+        operator = cluster.operatorClient("m1");
     }
 
     /** A fake WireGuard backend that counts calls, because real interfaces need privileges that tests lack. */
@@ -93,17 +73,7 @@ class AgentAdmissionTest {
         String token = operator.call("POST", "/v1/tokens", tokenRequest, JsonNode.class)
                 .path("token")
                 .asString();
-        return JoinClient.join(
-                store(name),
-                new JoinClient.JoinOptions(
-                        token,
-                        Role.PEER,
-                        new NodeName(name),
-                        null,
-                        TestCluster.freePort(),
-                        TestCluster.freePort(),
-                        "127.0.0.1",
-                        null));
+        return TestCluster.joinAsPeer(store(name), name, token);
     }
 
     private String status(String name) {
@@ -154,10 +124,7 @@ class AgentAdmissionTest {
         }
     }
 
-    /**
-     * Verifies that an agent does not serve subnet routes that it has not advertised itself. A compromised manager must
-     * not be able to expose the local networks of nodes.
-     */
+    /** A compromised manager must not be able to expose a node's local networks. */
     @Test
     void agentIgnoresRoutesNotAdvertisedLocally() throws Exception {
         join("web-1", Map.of("role", "peer"));

@@ -9,11 +9,9 @@ import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command.RemoveNode;
 import io.wgfabric.api.FabricView;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.backup.Backup;
 import io.wgfabric.core.backup.BackupException;
 import io.wgfabric.core.crypto.CryptoException;
@@ -31,49 +29,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.function.Executable;
 
-/** Tests restoring a cluster from a backup after all managers are lost. */
 @Timeout(240)
 @Tag("integration")
-class BackupRestorerTest {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
-    @SuppressWarnings("NullAway.Init")
-    private TestCluster cluster;
-
-    @BeforeEach
-    void setUp() {
-        cluster = new TestCluster(root);
-    }
-
-    @AfterEach
-    void tearDown() {
-        cluster.close();
-    }
-
-    private static FabricView view(ManagerServer server) {
-        return server.fabric().view();
-    }
-
-    private static String singleLineMessage(Throwable thrown) {
-        String message = String.valueOf(thrown.getMessage());
-        assertEquals(1, message.lines().count(), message);
-        return message;
-    }
+class BackupRestorerTest extends ClusterTestBase {
 
     /** Saves a backup as {@code fabric backup} does, and a separate copy of the sealing key. */
     private Path backup(String manager) throws IOException {
         Path file = root.resolve("backup");
-        try (InputStream in = ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory(manager))
-                .openStream("/v1/backup")) {
+        try (InputStream in = cluster.operatorClient(manager).openStream("/v1/backup")) {
             Files.write(file, in.readAllBytes());
         }
         Files.copy(cluster.dataDirectory(manager).resolve("sealing.key"), root.resolve("key"));
@@ -90,28 +59,28 @@ class BackupRestorerTest {
     }
 
     private FabricState backupState() throws IOException {
-        byte[] key = SealingKeyFile.open(root.resolve("key"), PassphraseProvider.NONE)
-                .sealingKey();
-        return Backup.parse(Files.readAllBytes(root.resolve("backup"))).open(new SecretCipher(key));
+        return Backup.parse(Files.readAllBytes(root.resolve("backup"))).open(new SecretCipher(backupKey()));
+    }
+
+    private byte[] backupKey() throws IOException {
+        return SealingKeyFile.open(root.resolve("key"), PassphraseProvider.NONE).sealingKey();
     }
 
     @Test
     void restoresClusterAfterLosingAllManagers() throws Exception {
         ManagerServer first = cluster.init("m1");
-        ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
-        TestPeer peer = TestPeer.join(root.resolve("peer"), TestCluster.issueToken(first, Role.PEER, 1));
+        ManagerServer second = cluster.joinManager("m2", first);
+        TestPeer peer = cluster.joinPeer("peer", first);
         FabricView backupView =
                 second.fabric().freshView().toCompletableFuture().join();
         backup("m2");
         for (int i = 0; i < 5; i++) {
             TestCluster.issueToken(first, Role.PEER, 1);
         }
-        TestPeer postBackupPeer = TestPeer.join(root.resolve("later"), TestCluster.issueToken(first, Role.PEER, 1));
-        Netmap lastOldNetmap = peer.acceptNetmap(peer.awaitNetmap());
+        TestPeer postBackupPeer = cluster.joinPeer("later", first);
+        Netmap lastOldNetmap = peer.syncNetmap();
         ServerSettings oldSettings = ManagerServer.settings(cluster.dataDirectory("m1"));
-        byte[] sealingKey = SealingKeyFile.open(root.resolve("key"), PassphraseProvider.NONE)
-                .sealingKey();
-        String oldEpochNetmap = TestPeer.signNetmap(first, sealingKey, lastOldNetmap, 1, new Revision(5_000));
+        String oldEpochNetmap = TestPeer.signNetmap(first, backupKey(), lastOldNetmap, 1, new Revision(5_000));
         second.close();
         first.close();
         TestPeer.deleteRecursively(cluster.dataDirectory("m1"));
@@ -127,14 +96,14 @@ class BackupRestorerTest {
         assertTrue(
                 epochStart.isBefore(lastOldNetmap.revision()),
                 "the new epoch should start below the last revision of the old epoch");
-        Netmap latest = peer.acceptNetmap(peer.awaitNetmap());
+        Netmap latest = peer.syncNetmap();
         assertEquals(2, latest.epoch());
         assertEquals(List.of("127.0.0.1:" + oldSettings.port()), latest.managerApis());
         assertThrows(CryptoException.class, () -> peer.restarted().acceptNetmap(oldEpochNetmap));
         ControlException error = assertThrows(ControlException.class, postBackupPeer::awaitNetmap);
         assertEquals("node-removed", error.slug(), "a node that joined after the backup should be treated as removed");
         assertEquals(2, error.asOf().epoch());
-        ManagerServer newManager = cluster.join("m4", TestCluster.issueToken(restored, Role.MGMT, 1));
+        ManagerServer newManager = cluster.joinManager("m4", restored);
         assertEquals(2, newManager.fabric().log().status().voters().size());
         assertEquals(2, view(newManager).stateVersion().epoch());
     }
@@ -164,7 +133,7 @@ class BackupRestorerTest {
     @Test
     void peersReachRestoredClusterAtNewAddress() throws Exception {
         ManagerServer first = cluster.init("m1");
-        TestPeer peer = TestPeer.join(root.resolve("peer"), TestCluster.issueToken(first, Role.PEER, 1));
+        TestPeer peer = cluster.joinPeer("peer", first);
         backup("m1");
         first.close();
         ServerSettings newSettings = TestCluster.settings("m9");
@@ -175,8 +144,7 @@ class BackupRestorerTest {
         Netmap netmap = peer.acceptNetmap(peer.awaitNetmap("127.0.0.1:" + newSettings.port()));
 
         assertEquals(2, netmap.epoch());
-        assertEquals(
-                2, peer.acceptNetmap(peer.awaitNetmap()).epoch(), "the peer should remember the new manager address");
+        assertEquals(2, peer.syncNetmap().epoch(), "the peer should remember the new manager address");
     }
 
     @Test
@@ -186,8 +154,7 @@ class BackupRestorerTest {
         first.close();
         restore("new", TestCluster.settings("m1"));
         Files.delete(cluster.dataDirectory("new").resolve("settings.json"));
-        assertTrue(singleLineMessage(assertThrows(IOException.class, () -> cluster.run("new")))
-                .contains("no manager data found"));
+        assertOneLineFailure(IOException.class, "no manager data found", () -> cluster.run("new"));
 
         restore("new", TestCluster.settings("m1"));
 
@@ -218,53 +185,35 @@ class BackupRestorerTest {
         Path file = backup("m1");
         Path key = root.resolve("key");
 
-        assertTrue(singleLineMessage(assertThrows(
-                        IOException.class, () -> BackupRestorer.verify(file, null, PassphraseProvider.NONE)))
-                .contains("--backup-key"));
-        assertTrue(singleLineMessage(assertThrows(
-                        BackupException.class,
-                        () -> BackupRestorer.verify(
-                                file, cluster.dataDirectory("other").resolve("sealing.key"), PassphraseProvider.NONE)))
-                .contains("wrong sealing key"));
-        assertTrue(singleLineMessage(assertThrows(
-                        BackupException.class, () -> BackupRestorer.verify(key, key, PassphraseProvider.NONE)))
-                .contains("not a fabric backup file"));
-        assertTrue(singleLineMessage(assertThrows(
-                        IOException.class, () -> BackupRestorer.verify(file, file, PassphraseProvider.NONE)))
-                .contains("chmod 600"));
+        Path otherKey = cluster.dataDirectory("other").resolve("sealing.key");
+
+        assertVerifyFails(IOException.class, "--backup-key", file, null);
+        assertVerifyFails(BackupException.class, "wrong sealing key", file, otherKey);
+        assertVerifyFails(BackupException.class, "not a fabric backup file", key, key);
+        assertVerifyFails(IOException.class, "chmod 600", file, file);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
-        assertTrue(singleLineMessage(assertThrows(
-                        IOException.class, () -> BackupRestorer.verify(file, file, PassphraseProvider.NONE)))
-                .contains("not a valid sealing key file"));
-        assertTrue(singleLineMessage(assertThrows(
-                        IOException.class,
-                        () -> BackupRestorer.verify(root.resolve("nothing"), key, PassphraseProvider.NONE)))
-                .contains("file not found"));
-        assertTrue(singleLineMessage(
-                        assertThrows(IOException.class, () -> restore("other", TestCluster.settings("m1"))))
-                .contains("in use"));
+        assertVerifyFails(IOException.class, "not a valid sealing key file", file, file);
+        assertVerifyFails(IOException.class, "file not found", root.resolve("nothing"), key);
+        Executable restoreOverOther = () -> restore("other", TestCluster.settings("m1"));
+        assertOneLineFailure(IOException.class, "in use", restoreOverOther);
         other.close();
-        assertTrue(singleLineMessage(
-                        assertThrows(IOException.class, () -> restore("other", TestCluster.settings("m1"))))
-                .contains("already contains a manager"));
+        assertOneLineFailure(IOException.class, "already contains a manager", restoreOverOther);
         assertEquals(1, view(first).stateVersion().epoch());
+    }
+
+    private static void assertVerifyFails(Class<? extends Exception> type, String text, Path file, @Nullable Path key) {
+        assertOneLineFailure(type, text, () -> BackupRestorer.verify(file, key, PassphraseProvider.NONE));
     }
 
     @Test
     void backupOfRecoveredClusterHasNewEpoch() throws Exception {
         ManagerServer first = cluster.init("m1");
-        TestPeer peer = TestPeer.join(root.resolve("peer"), TestCluster.issueToken(first, Role.PEER, 1));
+        TestPeer peer = cluster.joinPeer("peer", first);
         first.close();
         try (QuorumRecovery recovery = QuorumRecovery.open(cluster.dataDirectory("m1"), TestCluster.environment())) {
             recovery.execute("root", "test");
         }
-        ManagerServer recovered = cluster.run("m1");
-        recovered
-                .fabric()
-                .submit(Actor.system("test"), new RequestId("out"), new RemoveNode(peer.id(), "test"))
-                .toCompletableFuture()
-                .join()
-                .orThrow();
+        TestCluster.submit(cluster.run("m1"), new RemoveNode(peer.id(), "test"));
         backup("m1");
 
         assertEquals(2, verifyBackup().summary().epoch());

@@ -29,7 +29,6 @@ import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -43,34 +42,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests CA rotation on running managers: no node has to rejoin, and the retired CA grants no access. */
 @Tag("integration")
-class CaRotationTest {
+class CaRotationTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
-    private ControlClient admin() throws IOException {
-        return ManagerApiClientFactory.forDataDirectory(root.resolve("m1"));
-    }
-
     private void rotate() throws IOException {
-        var unused = admin().call("POST", "/v1/signing-keys/authority/rotate", null, String.class);
+        var unused = cluster.operatorClient("m1").call("POST", "/v1/signing-keys/authority/rotate", null, String.class);
     }
 
     private void retire() throws IOException {
-        var unused = admin().call("POST", "/v1/signing-keys/authority/retire", Map.of("generation", 1), String.class);
+        var unused = cluster.operatorClient("m1")
+                .call("POST", "/v1/signing-keys/authority/retire", Map.of("generation", 1), String.class);
     }
 
     private static SigningKeyGenerations keys(ManagerServer server) {
-        return server.fabric().view().signingKeyGenerations(SigningKeyType.AUTHORITY);
+        return view(server).signingKeyGenerations(SigningKeyType.AUTHORITY);
     }
 
-    /** Waits until every manager has reached the rotation step and stored a certificate from the new CA. */
+    /** Waits until every manager uses the second CA and trusts no CA older than the given one. */
     private void awaitRotated(List<ManagerServer> servers, int oldestGeneration) {
         for (ManagerServer server : servers) {
             awaitRotated(server, root.resolve(server.settings().name()), oldestGeneration);
@@ -88,26 +79,19 @@ class CaRotationTest {
         });
     }
 
-    private static String api(ManagerServer server) {
-        return "127.0.0.1:" + server.settings().port();
-    }
-
-    private void restart(TestCluster cluster, List<ManagerServer> managers, int index) throws IOException {
+    private void restart(List<ManagerServer> managers, int index) throws IOException {
         managers.get(index).close();
         managers.set(index, cluster.run("m" + (index + 1)));
     }
 
     private static void awaitFeatureLevel(List<ManagerServer> managers) {
-        await().atMost(TIMEOUT)
-                .until(() -> managers.stream()
-                        .allMatch(server ->
-                                server.fabric().view().cluster().orElseThrow().level() >= 2));
+        await().atMost(TIMEOUT).until(() -> managers.stream().allMatch(server -> featureLevel(server) >= 2));
     }
 
     private static void awaitSameRevision(List<ManagerServer> managers) {
         await().atMost(TIMEOUT)
                 .until(() -> managers.stream()
-                                .map(server -> server.fabric().view().revision())
+                                .map(server -> view(server).revision())
                                 .distinct()
                                 .count()
                         == 1);
@@ -115,7 +99,7 @@ class CaRotationTest {
 
     /** Renews a peer's certificate as its agent would, until it is issued by the second CA. */
     private static void renewCertificate(TestPeer peer) throws IOException {
-        peer.acceptNetmap(peer.awaitNetmap());
+        peer.syncNetmap();
         NodeStore store = peer.store();
         ControlClient client = NodeClientFactory.of(store);
         CertificateRenewer renewal = new CertificateRenewer(store, client, InstantSource.system());
@@ -123,16 +107,10 @@ class CaRotationTest {
             renewal.renewIfDue();
             return renewal.caGeneration() == 2;
         });
-        assertEquals(
-                2,
-                store.identityStore()
-                        .trustBundle()
-                        .generationOf(store.identityStore().certificate()));
-        var unused = client.call(
-                "POST",
-                "/v1/heartbeat",
-                new Heartbeat(1, new Revision(1), new Revision(1), "1", "test", 0, null, renewal.caGeneration()),
-                String.class);
+        assertEquals(2, peer.caGeneration());
+        Revision revision = new Revision(1);
+        Heartbeat heartbeat = new Heartbeat(1, revision, revision, "1", "test", 0, null, renewal.caGeneration());
+        var unused = client.call("POST", "/v1/heartbeat", heartbeat, String.class);
     }
 
     /** Waits until the server closes a stream that was opened with an old certificate. */
@@ -148,7 +126,7 @@ class CaRotationTest {
     }
 
     private int nodesOnOldCa() throws IOException {
-        String page = admin().call("GET", "/v1/signing-keys", null, String.class);
+        String page = cluster.operatorClient("m1").call("GET", "/v1/signing-keys", null, String.class);
         return Json.mapper()
                 .readTree(page)
                 .path("items")
@@ -160,99 +138,84 @@ class CaRotationTest {
 
     @Test
     void rotationNeedsNoRejoinAndRevokesOldCa() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer first = cluster.init("m1");
-            List<ManagerServer> managers = new ArrayList<>(List.of(
-                    first,
-                    cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)),
-                    cluster.join("m3", TestCluster.issueToken(first, Role.MGMT, 1))));
-            awaitFeatureLevel(managers);
-            String oldToken = TestCluster.issueToken(first, Role.PEER, 0);
-            TestPeer onlinePeer = TestPeer.join(root.resolve("there"), oldToken);
-            TestPeer offlinePeer = TestPeer.join(root.resolve("away"), oldToken);
-            TestPeer stalePeer = TestPeer.join(root.resolve("lost"), oldToken);
-            Path file = Files.copy(DataDirectory.operatorFile(root.resolve("m1")), root.resolve("operator.json"));
-            StolenCaAttacker attacker = StolenCaAttacker.steal(first, root.resolve("m1"));
+        ManagerServer first = cluster.init("m1");
+        List<ManagerServer> managers =
+                new ArrayList<>(List.of(first, cluster.joinManager("m2", first), cluster.joinManager("m3", first)));
+        awaitFeatureLevel(managers);
+        String oldToken = TestCluster.issueToken(first, Role.PEER, 0);
+        TestPeer onlinePeer = TestPeer.join(root.resolve("there"), oldToken);
+        TestPeer offlinePeer = TestPeer.join(root.resolve("away"), oldToken);
+        TestPeer stalePeer = TestPeer.join(root.resolve("lost"), oldToken);
+        Path file = Files.copy(DataDirectory.operatorFile(root.resolve("m1")), root.resolve("operator.json"));
+        StolenCaAttacker attacker = StolenCaAttacker.steal(first, root.resolve("m1"));
 
-            rotate();
-            restart(cluster, managers, 2);
-            awaitRotated(managers, 1);
-            restart(cluster, managers, 1);
-            awaitSameRevision(managers);
+        rotate();
+        restart(managers, 2);
+        awaitRotated(managers, 1);
+        restart(managers, 1);
+        awaitSameRevision(managers);
 
-            renewCertificate(onlinePeer);
-            // A peer whose certificate expired while it was offline renews it before receiving any netmap.
-            CertificateRenewer expiredRenewal = new CertificateRenewer(
-                    offlinePeer.store(), NodeClientFactory.of(offlinePeer.store()), InstantSource.system());
-            expiredRenewal.markExpired();
-            assertTrue(expiredRenewal.renewIfDue());
-            assertEquals(2, expiredRenewal.caGeneration());
-            TestPeer latePeer = TestPeer.join(root.resolve("late"), oldToken);
-            assertEquals(
-                    2,
-                    latePeer.store()
-                            .identityStore()
-                            .trustBundle()
-                            .generationOf(latePeer.store().identityStore().certificate()));
-            TestPeer newPeer =
-                    TestPeer.join(root.resolve("new"), TestCluster.issueToken(managers.get(2), Role.PEER, 1));
-            newPeer.acceptNetmap(newPeer.awaitNetmap());
-            X509Certificate oldCertificate = stalePeer.store().identityStore().certificate();
-            TrustBundle overlapBundle = onlinePeer.store().identityStore().trustBundle();
-            for (ManagerServer manager : managers) {
-                assertFalse(stalePeer.awaitNetmap(api(manager)).isEmpty());
-                assertTrue(
-                        attacker.canAccessApi(manager, overlapBundle) && attacker.canReplicate(manager, overlapBundle));
-                assertTrue(attacker.canAccessApi(
-                        manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, overlapBundle));
-            }
-            Bytes pinnedCa = OperatorFile.read(file).authority();
-            var unused = ManagerApiClientFactory.forOperator(file).call("GET", "/v1/nodes", null, String.class);
-            assertNotEquals(pinnedCa, OperatorFile.read(file).authority());
-            assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
-            InputStream watchStream = NodeClientFactory.of(stalePeer.store(), List.of(api(managers.get(1))))
-                    .openStream("/v1/watch");
-            await().atMost(TIMEOUT).until(() -> nodesOnOldCa() == 4);
-
-            retire();
-            awaitStreamEnd(watchStream);
-            awaitRotated(managers, 2);
-            restart(cluster, managers, 0);
-            awaitSameRevision(managers);
-
-            for (TestPeer peer : List.of(onlinePeer, offlinePeer, latePeer, newPeer)) {
-                for (ManagerServer manager : managers) {
-                    peer.acceptNetmap(peer.awaitNetmap(api(manager)));
-                }
-                assertEquals(
-                        1, peer.store().identityStore().trustBundle().entries().size());
-                peer.restarted().acceptNetmap(peer.awaitNetmap());
-            }
-            TrustBundle finalBundle = onlinePeer.store().identityStore().trustBundle();
-            for (ManagerServer manager : managers) {
-                assertFalse(attacker.canAccessApi(manager, finalBundle) || attacker.canReplicate(manager, finalBundle));
-                assertFalse(attacker.canAccessApi(
-                        manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, finalBundle));
-                ControlClient pinnedToOld = NodeClientFactory.of(stalePeer.store(), List.of(api(manager)));
-                assertThrows(ControlException.class, () -> pinnedToOld.call("GET", "/v1/netmap", null, String.class));
-            }
-            Netmap latest = onlinePeer.acceptNetmap(onlinePeer.awaitNetmap());
-            assertEquals(8, latest.members().size());
-            assertThrows(CryptoException.class, () -> onlinePeer.acceptNetmap(attacker.forgeNetmap(latest)));
-            assertThrows(ControlException.class, () -> TestPeer.join(root.resolve("too-late"), oldToken));
-            assertFalse(ManagerApiClientFactory.forOperator(file)
-                    .call("GET", "/v1/nodes", null, String.class)
-                    .isEmpty());
-            TestPeer lastPeer =
-                    TestPeer.join(root.resolve("last"), TestCluster.issueToken(managers.get(1), Role.PEER, 1));
-            assertEquals(
-                    9, lastPeer.acceptNetmap(lastPeer.awaitNetmap()).members().size());
+        renewCertificate(onlinePeer);
+        // A peer whose certificate expired while it was offline renews it before receiving any netmap.
+        CertificateRenewer expiredRenewal = new CertificateRenewer(
+                offlinePeer.store(), NodeClientFactory.of(offlinePeer.store()), InstantSource.system());
+        expiredRenewal.markExpired();
+        assertTrue(expiredRenewal.renewIfDue());
+        assertEquals(2, expiredRenewal.caGeneration());
+        TestPeer latePeer = TestPeer.join(root.resolve("late"), oldToken);
+        assertEquals(2, latePeer.caGeneration());
+        TestPeer newPeer = cluster.joinPeer("new", managers.get(2));
+        newPeer.syncNetmap();
+        X509Certificate oldCertificate = stalePeer.store().identityStore().certificate();
+        TrustBundle overlapBundle = onlinePeer.trustBundle();
+        for (ManagerServer manager : managers) {
+            assertFalse(stalePeer.awaitNetmap(api(manager)).isEmpty());
+            assertTrue(attacker.canAccessApi(manager, overlapBundle) && attacker.canReplicate(manager, overlapBundle));
+            assertTrue(attacker.canAccessApi(
+                    manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, overlapBundle));
         }
+        Bytes pinnedCa = OperatorFile.read(file).authority();
+        var unused = ManagerApiClientFactory.forOperator(file).call("GET", "/v1/nodes", null, String.class);
+        assertNotEquals(pinnedCa, OperatorFile.read(file).authority());
+        assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
+        InputStream watchStream = NodeClientFactory.of(stalePeer.store(), List.of(api(managers.get(1))))
+                .openStream("/v1/watch");
+        await().atMost(TIMEOUT).until(() -> nodesOnOldCa() == 4);
+
+        retire();
+        awaitStreamEnd(watchStream);
+        awaitRotated(managers, 2);
+        restart(managers, 0);
+        awaitSameRevision(managers);
+
+        for (TestPeer peer : List.of(onlinePeer, offlinePeer, latePeer, newPeer)) {
+            for (ManagerServer manager : managers) {
+                peer.acceptNetmap(peer.awaitNetmap(api(manager)));
+            }
+            assertEquals(1, peer.trustBundle().entries().size());
+            peer.restarted().acceptNetmap(peer.awaitNetmap());
+        }
+        TrustBundle finalBundle = onlinePeer.trustBundle();
+        for (ManagerServer manager : managers) {
+            assertFalse(attacker.canAccessApi(manager, finalBundle) || attacker.canReplicate(manager, finalBundle));
+            assertFalse(attacker.canAccessApi(
+                    manager, stalePeer.store().identityStore().tlsKey(), oldCertificate, finalBundle));
+            ControlClient pinnedToOld = NodeClientFactory.of(stalePeer.store(), List.of(api(manager)));
+            assertThrows(ControlException.class, () -> pinnedToOld.call("GET", "/v1/netmap", null, String.class));
+        }
+        Netmap latest = onlinePeer.syncNetmap();
+        assertEquals(8, latest.members().size());
+        assertThrows(CryptoException.class, () -> onlinePeer.acceptNetmap(attacker.forgeNetmap(latest)));
+        assertThrows(ControlException.class, () -> TestPeer.join(root.resolve("too-late"), oldToken));
+        assertFalse(ManagerApiClientFactory.forOperator(file)
+                .call("GET", "/v1/nodes", null, String.class)
+                .isEmpty());
+        TestPeer lastPeer = cluster.joinPeer("last", managers.get(1));
+        assertEquals(9, lastPeer.syncNetmap().members().size());
     }
 
     /** Replaces a lost manager with a new one restored from a backup. */
-    private void restore(ManagerServer server, Path dataDirectory, TestCluster cluster, String newName)
-            throws IOException {
+    private void restore(ManagerServer server, Path dataDirectory, String newName) throws IOException {
         Path backup = root.resolve(newName + ".backup");
         try (InputStream in =
                 ManagerApiClientFactory.forDataDirectory(dataDirectory).openStream("/v1/backup")) {
@@ -268,100 +231,83 @@ class CaRotationTest {
 
     @Test
     void restoresBackupsTakenDuringAndAfterRotation() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer first = cluster.init("m1");
-            awaitFeatureLevel(List.of(first));
-            Path file = Files.copy(DataDirectory.operatorFile(root.resolve("m1")), root.resolve("operator.json"));
-            TestPeer offlinePeer = TestPeer.join(root.resolve("away"), TestCluster.issueToken(first, Role.PEER, 1));
-            TestPeer onlinePeer = TestPeer.join(root.resolve("there"), TestCluster.issueToken(first, Role.PEER, 1));
-            rotate();
-            awaitRotated(List.of(first), 1);
-            renewCertificate(onlinePeer);
+        ManagerServer first = cluster.init("m1");
+        awaitFeatureLevel(List.of(first));
+        Path file = Files.copy(DataDirectory.operatorFile(root.resolve("m1")), root.resolve("operator.json"));
+        TestPeer offlinePeer = cluster.joinPeer("away", first);
+        TestPeer onlinePeer = cluster.joinPeer("there", first);
+        rotate();
+        awaitRotated(List.of(first), 1);
+        renewCertificate(onlinePeer);
 
-            restore(first, root.resolve("m1"), cluster, "m2");
-            ManagerServer second = cluster.run("m2");
-            for (TestPeer peer : List.of(offlinePeer, onlinePeer)) {
-                assertEquals(2, peer.acceptNetmap(peer.awaitNetmap()).epoch());
-            }
-            renewCertificate(offlinePeer);
-            var unused = ManagerApiClientFactory.forOperator(file)
-                    .call("POST", "/v1/signing-keys/authority/retire", Map.of("generation", 1), String.class);
-            awaitRotated(second, root.resolve("m2"), 2);
+        restore(first, root.resolve("m1"), "m2");
+        ManagerServer second = cluster.run("m2");
+        for (TestPeer peer : List.of(offlinePeer, onlinePeer)) {
+            assertEquals(2, peer.syncNetmap().epoch());
+        }
+        renewCertificate(offlinePeer);
+        var unused = ManagerApiClientFactory.forOperator(file)
+                .call("POST", "/v1/signing-keys/authority/retire", Map.of("generation", 1), String.class);
+        awaitRotated(second, root.resolve("m2"), 2);
 
-            restore(second, root.resolve("m2"), cluster, "m3");
-            cluster.run("m3");
-            for (TestPeer peer : List.of(offlinePeer, onlinePeer)) {
-                assertEquals(3, peer.acceptNetmap(peer.awaitNetmap()).epoch());
-                assertEquals(
-                        1, peer.store().identityStore().trustBundle().entries().size());
-            }
+        restore(second, root.resolve("m2"), "m3");
+        cluster.run("m3");
+        for (TestPeer peer : List.of(offlinePeer, onlinePeer)) {
+            assertEquals(3, peer.syncNetmap().epoch());
+            assertEquals(1, peer.trustBundle().entries().size());
         }
     }
 
     @Test
     void rotationContinuesAfterQuorumRecovery() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer first = cluster.init("m1");
-            ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
-            awaitFeatureLevel(List.of(first, second));
-            TestPeer peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(first, Role.PEER, 1));
-            rotate();
-            awaitRotated(List.of(first, second), 1);
-            second.close();
-            first.close();
+        ManagerServer first = cluster.init("m1");
+        ManagerServer second = cluster.joinManager("m2", first);
+        awaitFeatureLevel(List.of(first, second));
+        TestPeer peer = cluster.joinPeer("p1", first);
+        rotate();
+        awaitRotated(List.of(first, second), 1);
+        second.close();
+        first.close();
 
-            try (QuorumRecovery recovery =
-                    QuorumRecovery.open(cluster.dataDirectory("m1"), TestCluster.environment())) {
-                recovery.execute("root", "test");
-            }
-            ManagerServer survivor = cluster.run("m1");
-            renewCertificate(peer);
-            retire();
-            awaitRotated(List.of(survivor), 2);
-            assertEquals(2, peer.acceptNetmap(peer.awaitNetmap()).epoch());
-            assertEquals(1, peer.store().identityStore().trustBundle().entries().size());
+        try (QuorumRecovery recovery = QuorumRecovery.open(cluster.dataDirectory("m1"), TestCluster.environment())) {
+            recovery.execute("root", "test");
         }
+        ManagerServer survivor = cluster.run("m1");
+        renewCertificate(peer);
+        retire();
+        awaitRotated(List.of(survivor), 2);
+        assertEquals(2, peer.syncNetmap().epoch());
+        assertEquals(1, peer.trustBundle().entries().size());
     }
 
     /** Restarts both managers at once, so that they must recover the CA rotation's progress from disk. */
-    private List<ManagerServer> restartAll(TestCluster cluster, List<ManagerServer> managers) throws Exception {
+    private List<ManagerServer> restartAll(List<ManagerServer> managers) throws Exception {
         managers.forEach(ManagerServer::close);
-        CompletableFuture<ManagerServer> second = CompletableFuture.supplyAsync(() -> {
-            try {
-                return cluster.run("m2");
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        });
+        CompletableFuture<ManagerServer> second = CompletableFuture.supplyAsync(unchecked(() -> cluster.run("m2")));
         ManagerServer first = cluster.run("m1");
         return List.of(first, second.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
     }
 
     @Test
     void rotationSurvivesFullRestartAtEachStep() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer first = cluster.init("m1");
-            List<ManagerServer> managers =
-                    List.of(first, cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)));
-            awaitFeatureLevel(managers);
-            TestPeer peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(first, Role.PEER, 1));
+        ManagerServer first = cluster.init("m1");
+        List<ManagerServer> managers = List.of(first, cluster.joinManager("m2", first));
+        awaitFeatureLevel(managers);
+        TestPeer peer = cluster.joinPeer("p1", first);
 
-            rotate();
-            managers = restartAll(cluster, managers);
-            awaitRotated(managers, 1);
-            managers = restartAll(cluster, managers);
-            renewCertificate(peer);
+        rotate();
+        managers = restartAll(managers);
+        awaitRotated(managers, 1);
+        managers = restartAll(managers);
+        renewCertificate(peer);
 
-            retire();
-            managers = restartAll(cluster, managers);
-            awaitRotated(managers, 2);
-            managers = restartAll(cluster, managers);
-            peer.acceptNetmap(peer.awaitNetmap());
-            assertEquals(1, peer.store().identityStore().trustBundle().entries().size());
-            TestPeer lastPeer =
-                    TestPeer.join(root.resolve("p2"), TestCluster.issueToken(managers.get(1), Role.PEER, 1));
-            assertEquals(
-                    4, lastPeer.acceptNetmap(lastPeer.awaitNetmap()).members().size());
-        }
+        retire();
+        managers = restartAll(managers);
+        awaitRotated(managers, 2);
+        managers = restartAll(managers);
+        peer.syncNetmap();
+        assertEquals(1, peer.trustBundle().entries().size());
+        TestPeer lastPeer = cluster.joinPeer("p2", managers.get(1));
+        assertEquals(4, lastPeer.syncNetmap().members().size());
     }
 }

@@ -31,10 +31,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import javax.net.ssl.SSLContext;
 
-/**
- * A man-in-the-middle proxy that simulates a compromised manager. It holds the manager's TLS key and can alter the
- * responses of the real manager behind it. It authenticates to the real manager with the calling node's certificate.
- */
+/** A man-in-the-middle proxy that holds a manager's TLS key and can alter that manager's responses to an agent. */
 final class CompromisedManagerProxy implements AutoCloseable {
     private static final Set<String> FORWARDED_HEADERS = Set.of("content-type", "idempotency-key");
 
@@ -42,11 +39,7 @@ final class CompromisedManagerProxy implements AutoCloseable {
     interface StreamInterceptor {
         StreamInterceptor NONE = (line, out) -> send(line, out);
 
-        /**
-         * Writes a line of the netmap stream to the agent, possibly altered, or drops the line.
-         *
-         * @throws IOException to abort the stream
-         */
+        /** Writes a line to the agent, possibly altered, or drops it. Throwing an exception aborts the stream. */
         void forward(String line, OutputStream out) throws IOException;
 
         static void send(String line, OutputStream out) throws IOException {
@@ -62,11 +55,6 @@ final class CompromisedManagerProxy implements AutoCloseable {
     private volatile HttpClient upstreamClient;
     private volatile StreamInterceptor interceptor = StreamInterceptor.NONE;
 
-    /**
-     * Starts the proxy.
-     *
-     * @param upstreamPort the port of the real manager
-     */
     CompromisedManagerProxy(NodeStore manager, int port, int upstreamPort) throws IOException {
         this.upstreamPort = upstreamPort;
         upstreamClient = HttpClient.newBuilder().sslContext(tls(manager)).build();
@@ -100,7 +88,7 @@ final class CompromisedManagerProxy implements AutoCloseable {
         interceptor = newInterceptor;
     }
 
-    /** Returns the netmap lines received from the real manager. */
+    /** Returns the netmap updates that the real manager has sent, one line each. */
     List<String> upstreamLines() {
         synchronized (upstreamLines) {
             return List.copyOf(upstreamLines);

@@ -15,11 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks that no secret is compared with an early-exit comparison (TS-2025-003). No tool can determine whether a
- * comparison involves secrets, so this test scans the sources of all published modules and checks each match against an
- * allowlist.
- */
+/** Checks that secrets are compared in constant time (TS-2025-003), by scanning the sources against an allowlist. */
 class ConstantTimeComparisonTest {
     private static final List<String> MODULES = List.of(
             "fabric-api",

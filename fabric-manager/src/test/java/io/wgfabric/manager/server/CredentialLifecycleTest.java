@@ -14,9 +14,7 @@ import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.api.security.Operator;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -27,28 +25,21 @@ import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.OperatorFile;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests certificate renewal and credential revocation across several running managers. */
 @Tag("integration")
-class CredentialLifecycleTest {
+class CredentialLifecycleTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
 
     private static X509Certificate certificate(Path directory) {
         try {
@@ -62,89 +53,70 @@ class CredentialLifecycleTest {
     void managersAndPeersRenewCertificates() throws Exception {
         Duration lifetime = Duration.ofSeconds(40);
         ServerEnvironment environment = TestCluster.environment().withCertificateLifetime(lifetime);
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer first = cluster.init("m1", environment);
-            ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), environment);
-            Path directory = root.resolve("p1");
-            TestPeer.join(directory, TestCluster.issueToken(first, Role.PEER, 1));
-            List<Path> directories = List.of(
-                    directory,
-                    DataDirectory.nodeDirectory(root.resolve("m1")),
-                    DataDirectory.nodeDirectory(root.resolve("m2")));
-            List<X509Certificate> original = directories.stream()
-                    .map(CredentialLifecycleTest::certificate)
-                    .toList();
-            NodeStore store = new NodeStore(directory);
-            ControlClient client = NodeClientFactory.of(store);
-            CertificateRenewer renewal = new CertificateRenewer(store, client, InstantSource.system());
+        ManagerServer first = cluster.init("m1", environment);
+        ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), environment);
+        Path directory = root.resolve("p1");
+        TestPeer.join(directory, TestCluster.issueToken(first, Role.PEER, 1));
+        List<Path> directories = List.of(
+                directory,
+                DataDirectory.nodeDirectory(root.resolve("m1")),
+                DataDirectory.nodeDirectory(root.resolve("m2")));
+        List<X509Certificate> original =
+                directories.stream().map(CredentialLifecycleTest::certificate).toList();
+        NodeStore store = new NodeStore(directory);
+        ControlClient client = NodeClientFactory.of(store);
+        CertificateRenewer renewal = new CertificateRenewer(store, client, InstantSource.system());
 
-            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(500)).until(() -> {
-                renewal.renewIfDue();
-                return original.stream().allMatch(old -> isExpired(old, InstantSource.system()));
-            });
+        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(500)).until(() -> {
+            renewal.renewIfDue();
+            return original.stream().allMatch(old -> isExpired(old, InstantSource.system()));
+        });
 
-            for (int i = 0; i < directories.size(); i++) {
-                assertNotEquals(original.get(i), certificate(directories.get(i)));
-                assertEquals(
-                        original.get(i).getPublicKey(),
-                        certificate(directories.get(i)).getPublicKey());
-            }
-            assertFalse(client.call("GET", "/v1/netmap", null, String.class).isEmpty());
-            // A new connection to each manager shows that the managers' certificates were renewed too.
-            for (ManagerServer server : List.of(first, second)) {
-                String api = server.self().services() == null
-                        ? ""
-                        : server.self().services().api();
-                assertFalse(NodeClientFactory.of(store, List.of(api))
-                        .call("GET", "/v1/netmap", null, String.class)
-                        .isEmpty());
-            }
-            // Restart one manager to force new replication connections.
-            second.close();
-            ManagerServer restarted = cluster.run("m2", environment);
-            await().atMost(TIMEOUT)
-                    .until(() -> restarted
-                            .fabric()
-                            .view()
-                            .revision()
-                            .equals(first.fabric().view().revision()));
+        for (int i = 0; i < directories.size(); i++) {
+            assertNotEquals(original.get(i), certificate(directories.get(i)));
+            assertEquals(
+                    original.get(i).getPublicKey(),
+                    certificate(directories.get(i)).getPublicKey());
         }
+        assertFalse(client.call("GET", "/v1/netmap", null, String.class).isEmpty());
+        // A new connection to each manager shows that the managers' certificates were renewed too.
+        for (ManagerServer server : List.of(first, second)) {
+            ControlClient newClient = NodeClientFactory.of(store, List.of(api(server)));
+            assertFalse(newClient.call("GET", "/v1/netmap", null, String.class).isEmpty());
+        }
+        // Restart one manager to force new replication connections.
+        second.close();
+        ManagerServer restarted = cluster.run("m2", environment);
+        await().atMost(TIMEOUT)
+                .until(() -> view(restarted).revision().equals(view(first).revision()));
     }
 
-    /**
-     * Verifies that a peer renews a certificate that expired while all managers were down. Its tunnels work without a
-     * valid certificate, and the first manager to return renews it.
-     */
     @Test
     void peerRenewsCertificateThatExpiredDuringOutage() throws Exception {
         ServerEnvironment environment = TestCluster.environment().withCertificateLifetime(Duration.ofSeconds(15));
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer manager = cluster.init("m1", environment);
-            Path directory = root.resolve("p1");
-            TestPeer.join(directory, TestCluster.issueToken(manager, Role.PEER, 1));
-            X509Certificate original = certificate(directory);
-            manager.close();
-            NodeStore store = new NodeStore(directory);
-            CertificateRenewer renewal =
-                    new CertificateRenewer(store, NodeClientFactory.of(store), InstantSource.system());
-            await().atMost(TIMEOUT).until(() -> {
-                assertFalse(renewal.renewIfDue(), "renewal should fail while no manager is running");
-                return isExpired(original, InstantSource.system());
-            });
+        ManagerServer manager = cluster.init("m1", environment);
+        Path directory = root.resolve("p1");
+        TestPeer.join(directory, TestCluster.issueToken(manager, Role.PEER, 1));
+        X509Certificate original = certificate(directory);
+        manager.close();
+        NodeStore store = new NodeStore(directory);
+        CertificateRenewer renewal = new CertificateRenewer(store, NodeClientFactory.of(store), InstantSource.system());
+        await().atMost(TIMEOUT).until(() -> {
+            assertFalse(renewal.renewIfDue(), "renewal should fail while no manager is running");
+            return isExpired(original, InstantSource.system());
+        });
 
-            cluster.run("m1", environment);
-            await().atMost(TIMEOUT).until(renewal::renewIfDue);
+        cluster.run("m1", environment);
+        await().atMost(TIMEOUT).until(renewal::renewIfDue);
 
-            X509Certificate renewed = certificate(directory);
-            assertNotEquals(original, renewed);
-            assertEquals(original.getPublicKey(), renewed.getPublicKey());
-            assertFalse(NodeClientFactory.of(store)
-                    .call("GET", "/v1/netmap", null, String.class)
-                    .isEmpty());
-        }
+        X509Certificate renewed = certificate(directory);
+        assertNotEquals(original, renewed);
+        assertEquals(original.getPublicKey(), renewed.getPublicKey());
+        assertFalse(NodeClientFactory.of(store)
+                .call("GET", "/v1/netmap", null, String.class)
+                .isEmpty());
     }
 
-    /** Verifies that the cluster restarts after an outage during which all manager certificates expired. */
     @Test
     void clusterRestartsAfterAllManagerCertificatesExpire() throws Exception {
         InstantSource futureClock = () -> InstantSource.system()
@@ -158,29 +130,22 @@ class CredentialLifecycleTest {
                 defaults.agentLauncher(),
                 futureClock,
                 defaults.progress());
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer first = cluster.init("m1");
-            cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)).close();
-            first.close();
-            Path directory = DataDirectory.nodeDirectory(root.resolve("m1"));
-            Path secondDirectory = DataDirectory.nodeDirectory(root.resolve("m2"));
-            assertTrue(isExpired(certificate(directory), futureClock)
-                    && isExpired(certificate(secondDirectory), futureClock));
+        ManagerServer first = cluster.init("m1");
+        cluster.joinManager("m2", first).close();
+        first.close();
+        Path directory = DataDirectory.nodeDirectory(root.resolve("m1"));
+        Path secondDirectory = DataDirectory.nodeDirectory(root.resolve("m2"));
+        assertTrue(
+                isExpired(certificate(directory), futureClock) && isExpired(certificate(secondDirectory), futureClock));
 
-            CompletableFuture<ManagerServer> secondStart = CompletableFuture.supplyAsync(() -> {
-                try {
-                    return cluster.run("m2", futureEnvironment);
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
-            });
-            ManagerServer restarted = cluster.run("m1", futureEnvironment);
-            secondStart.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        CompletableFuture<ManagerServer> secondStart =
+                CompletableFuture.supplyAsync(unchecked(() -> cluster.run("m2", futureEnvironment)));
+        ManagerServer restarted = cluster.run("m1", futureEnvironment);
+        secondStart.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
 
-            assertFalse(isExpired(certificate(directory), futureClock)
-                    || isExpired(certificate(secondDirectory), futureClock));
-            assertEquals(2, restarted.fabric().log().status().voters().size());
-        }
+        assertFalse(
+                isExpired(certificate(directory), futureClock) || isExpired(certificate(secondDirectory), futureClock));
+        assertEquals(2, restarted.fabric().log().status().voters().size());
     }
 
     private static boolean isExpired(X509Certificate certificate, InstantSource clock) {
@@ -189,66 +154,47 @@ class CredentialLifecycleTest {
 
     @Test
     void otherManagerRejectsRemovedNode() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer first = cluster.init("m1");
-            ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
-            Path directory = root.resolve("p1");
-            TestPeer peer = TestPeer.join(directory, TestCluster.issueToken(first, Role.PEER, 1));
-            NodeId peerId = peer.id();
-            await().atMost(TIMEOUT)
-                    .until(() -> second.fabric().view().node(peerId).isPresent());
-            String api = second.self().services() == null
-                    ? ""
-                    : second.self().services().api();
-            ControlClient client = NodeClientFactory.of(new NodeStore(directory), List.of(api));
-            try (InputStream stream = client.openStream("/v1/watch")) {
-                submit(first, new Command.RemoveNode(peer.id(), "test"));
-                String received = new String(stream.readAllBytes(), StandardCharsets.UTF_8);
-                assertTrue(received.contains("removed"), "the watch stream should end with a removal notice");
-            }
-            ControlException error =
-                    assertThrows(ControlException.class, () -> client.call("GET", "/v1/netmap", null, String.class));
-            assertEquals("node-removed", error.slug());
+        ManagerServer first = cluster.init("m1");
+        ManagerServer second = cluster.joinManager("m2", first);
+        Path directory = root.resolve("p1");
+        TestPeer peer = TestPeer.join(directory, TestCluster.issueToken(first, Role.PEER, 1));
+        NodeId peerId = peer.id();
+        await().atMost(TIMEOUT).until(() -> view(second).node(peerId).isPresent());
+        ControlClient client = NodeClientFactory.of(new NodeStore(directory), List.of(api(second)));
+        try (InputStream stream = client.openStream("/v1/watch")) {
+            TestCluster.submit(first, new Command.RemoveNode(peer.id(), "test"));
+            String received = new String(stream.readAllBytes(), StandardCharsets.UTF_8);
+            assertTrue(received.contains("removed"), "the watch stream should end with a removal notice");
         }
+        ControlException error =
+                assertThrows(ControlException.class, () -> client.call("GET", "/v1/netmap", null, String.class));
+        assertEquals("node-removed", error.slug());
     }
 
     @Test
     void allManagersRejectRevokedOperator() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer first = cluster.init("m1");
-            ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
-            OperatorCredential credential = OperatorCredential.generate();
+        ManagerServer first = cluster.init("m1");
+        ManagerServer second = cluster.joinManager("m2", first);
+        OperatorCredential credential = OperatorCredential.generate();
+        await().atMost(TIMEOUT).until(() -> featureLevel(first) >= 2);
+        Operator viewer = new Operator(credential.id(), "second", Operator.AccessLevel.VIEWER, credential.hash());
+        TestCluster.submit(first, new Command.CreateOperator(viewer));
+        Path file = root.resolve("second.json");
+        OperatorFile adminFile = OperatorFile.read(DataDirectory.operatorFile(root.resolve("m1")));
+        for (ManagerServer server : List.of(first, second)) {
+            OperatorFile viewerFile = new OperatorFile(
+                    adminFile.cluster(), List.of(api(server)), adminFile.authority(), credential.reveal());
+            AtomicFiles.write(file, Json.mapper().writeValueAsBytes(viewerFile));
+            ControlClient client = ManagerApiClientFactory.forOperator(file);
             await().atMost(TIMEOUT)
-                    .until(() -> first.fabric().view().cluster().orElseThrow().level() >= 2);
-            submit(
-                    first,
-                    new Command.CreateOperator(
-                            new Operator(credential.id(), "second", Operator.AccessLevel.VIEWER, credential.hash())));
-            Path file = root.resolve("second.json");
-            OperatorFile adminFile = OperatorFile.read(DataDirectory.operatorFile(root.resolve("m1")));
-            for (ManagerServer server : List.of(first, second)) {
-                String api = server.self().services() == null
-                        ? ""
-                        : server.self().services().api();
-                AtomicFiles.write(
-                        file,
-                        Json.mapper()
-                                .writeValueAsBytes(new OperatorFile(
-                                        adminFile.cluster(),
-                                        List.of(api),
-                                        adminFile.authority(),
-                                        credential.reveal())));
-                ControlClient client = ManagerApiClientFactory.forOperator(file);
-                await().atMost(TIMEOUT)
-                        .ignoreException(ControlException.class)
-                        .until(() -> !client.call("GET", "/v1/tokens", null, String.class)
-                                .isEmpty());
-                if (server == second) {
-                    submit(first, new Command.RevokeOperator(credential.id()));
-                    ControlException error =
-                            await().atMost(TIMEOUT).until(() -> listTokensError(client), e -> e.status() == 401);
-                    assertTrue(String.valueOf(error.getMessage()).contains("revoked"), error.getMessage());
-                }
+                    .ignoreException(ControlException.class)
+                    .until(() -> !client.call("GET", "/v1/tokens", null, String.class)
+                            .isEmpty());
+            if (server == second) {
+                TestCluster.submit(first, new Command.RevokeOperator(credential.id()));
+                ControlException error =
+                        await().atMost(TIMEOUT).until(() -> listTokensError(client), e -> e.status() == 401);
+                assertTrue(String.valueOf(error.getMessage()).contains("revoked"), error.getMessage());
             }
         }
     }
@@ -260,13 +206,5 @@ class CredentialLifecycleTest {
         } catch (ControlException e) {
             return e;
         }
-    }
-
-    private static void submit(ManagerServer server, Command command) {
-        server.fabric()
-                .submit(Actor.system("test"), new RequestId(UUID.randomUUID().toString()), command)
-                .toCompletableFuture()
-                .join()
-                .orThrow();
     }
 }

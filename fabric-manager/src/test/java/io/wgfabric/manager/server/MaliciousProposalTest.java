@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.common.RequestId;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.codec.StateCodec;
@@ -16,23 +15,17 @@ import io.wgfabric.core.log.RaftMemberStatus;
 import io.wgfabric.core.state.FeatureLevels;
 import io.wgfabric.core.state.model.CommandEnvelope;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how an honest leader handles forged and malformed proposals from a compromised manager. */
 @Timeout(300)
-class MaliciousProposalTest {
+class MaliciousProposalTest extends ClusterTestBase {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
 
     private static AuditEntry lastAuditEntry(ManagerServer server) {
         List<AuditEntry> audit =
@@ -50,45 +43,33 @@ class MaliciousProposalTest {
                 claimedManager));
     }
 
+    private static void append(ManagerServer server, byte[] entry, Duration timeout) {
+        server.fabric().log().append(entry, timeout).toCompletableFuture().join();
+    }
+
     @Test
     void auditsRealProposerAndRejectsMalformedEntry() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer first = cluster.init("m1");
-            ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
-            await().atMost(TIMEOUT)
-                    .until(() -> first.fabric().view().cluster().orElseThrow().level() == FeatureLevels.LATEST);
-            await().atMost(TIMEOUT)
-                    .until(() -> first.fabric().log().status().voters().size() == 2
-                            && second.fabric().log().status().leader() != null);
-            boolean firstLeads = first.fabric().log().status().role() == RaftMemberStatus.Role.LEADER;
-            ManagerServer leader = firstLeads ? first : second;
-            ManagerServer attacker = firstLeads ? second : first;
-            String leaderId = leader.self().id().text();
+        ManagerServer first = cluster.init("m1");
+        ManagerServer second = cluster.joinManager("m2", first);
+        await().atMost(TIMEOUT).until(() -> featureLevel(first) == FeatureLevels.LATEST);
+        await().atMost(TIMEOUT)
+                .until(() -> first.fabric().log().status().voters().size() == 2
+                        && second.fabric().log().status().leader() != null);
+        boolean firstLeads = first.fabric().log().status().role() == RaftMemberStatus.Role.LEADER;
+        ManagerServer leader = firstLeads ? first : second;
+        ManagerServer attacker = firstLeads ? second : first;
+        String leaderId = leader.self().id().text();
 
-            attacker.fabric()
-                    .log()
-                    .append(revokeTokenEntry("forged", leaderId), TIMEOUT)
-                    .toCompletableFuture()
-                    .join();
-            AuditEntry entry = lastAuditEntry(leader);
-            assertEquals("forged", entry.request().text());
-            assertEquals(attacker.self().id().text(), entry.manager());
+        append(attacker, revokeTokenEntry("forged", leaderId), TIMEOUT);
+        AuditEntry entry = lastAuditEntry(leader);
+        assertEquals("forged", entry.request().text());
+        assertEquals(attacker.self().id().text(), entry.manager());
 
-            byte[] malformed = "not a command".getBytes(StandardCharsets.UTF_8);
-            assertThrows(
-                    CompletionException.class,
-                    () -> attacker.fabric()
-                            .log()
-                            .append(malformed, Duration.ofSeconds(2))
-                            .toCompletableFuture()
-                            .join());
-            leader.fabric()
-                    .log()
-                    .append(revokeTokenEntry("own", leaderId), TIMEOUT)
-                    .toCompletableFuture()
-                    .join();
-            assertEquals(leaderId, lastAuditEntry(attacker).manager());
-            assertNull(leader.fabric().haltCause());
-        }
+        byte[] malformed = "not a command".getBytes(StandardCharsets.UTF_8);
+        assertThrows(CompletionException.class, () -> append(attacker, malformed, Duration.ofSeconds(2)));
+
+        append(leader, revokeTokenEntry("own", leaderId), TIMEOUT);
+        assertEquals(leaderId, lastAuditEntry(attacker).manager());
+        assertNull(leader.fabric().haltCause());
     }
 }

@@ -17,15 +17,8 @@ final class ManagerAddressBookTest {
     private static final NodeId OTHER = NodeId.of(2);
 
     private static RaftMemberStatus status(Set<String> connected) {
-        return new RaftMemberStatus(
-                SELF.text(),
-                RaftMemberStatus.Role.FOLLOWER,
-                null,
-                1,
-                0,
-                0,
-                new TreeSet<>(Set.of(SELF.text(), OTHER.text())),
-                connected);
+        TreeSet<String> voters = new TreeSet<>(Set.of(SELF.text(), OTHER.text()));
+        return new RaftMemberStatus(SELF.text(), RaftMemberStatus.Role.FOLLOWER, null, 1, 0, 0, voters, connected);
     }
 
     @Test

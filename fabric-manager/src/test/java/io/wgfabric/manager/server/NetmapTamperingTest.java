@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.Agent;
-import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.wireguard.ActualInterface;
@@ -14,14 +13,11 @@ import io.wgfabric.agent.wireguard.NetworkChange;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.EmbeddedFabric;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CertificateAuthority;
@@ -44,7 +40,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -57,10 +52,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Tests a real agent against a compromised manager that tampers with netmaps. The agent's tunnels must stay unchanged
- * during the attack and catch up once it ends.
- */
+/** Tests that an agent's tunnels stay unchanged while a compromised manager tampers with its netmaps. */
 @Timeout(300)
 @Tag("integration")
 class NetmapTamperingTest {
@@ -68,31 +60,22 @@ class NetmapTamperingTest {
     private static final SecureRandom RANDOM = new SecureRandom();
 
     @TempDir
-    @SuppressWarnings("NullAway.Init")
     private Path root;
 
     private final AtomicInteger interceptions = new AtomicInteger();
     private final RecordingBackend backend = new RecordingBackend();
 
-    @SuppressWarnings("NullAway.Init")
     private ManagerServer server;
 
-    @SuppressWarnings("NullAway.Init")
     private CompromisedManagerProxy proxy;
 
-    @SuppressWarnings("NullAway.Init")
     private ControlClient operator;
 
-    @SuppressWarnings("NullAway.Init")
     private NodeStore node;
 
-    @SuppressWarnings("NullAway.Init")
     private Agent agent;
 
-    /**
-     * A fake WireGuard backend that records changes. It reports no interfaces, so every pass applies the full
-     * configuration.
-     */
+    /** A fake WireGuard backend that reports no interfaces, so the agent always applies its full configuration. */
     private static final class RecordingBackend implements WireGuardBackend {
         /** The peer set of each WireGuard configuration that the agent applied, without consecutive duplicates. */
         private final List<Set<String>> plans = new CopyOnWriteArrayList<>();
@@ -110,8 +93,7 @@ class NetmapTamperingTest {
             Set<String> peers = new TreeSet<>();
             for (NetworkChange change : changes) {
                 if (change instanceof NetworkChange.SetPrivateKey fullConfig) {
-                    // Record addresses separately from peers, because a pair without a session moves to a relay after 5
-                    // s.
+                    // Record addresses separately: a peer without a session moves to a relay after 5 s.
                     fullConfig.peers().forEach(peer -> {
                         peers.add(peer.key() + " " + peer.endpoint());
                         peer.allowedIps().forEach(prefix -> peers.add(prefix.toString()));
@@ -164,17 +146,7 @@ class NetmapTamperingTest {
         operator = ManagerApiClientFactory.forDataDirectory(root.resolve("m1"));
         operator.setManagers(List.of("127.0.0.1:" + upstreamPort));
         node = new NodeStore(root.resolve("peer"));
-        JoinClient.join(
-                node,
-                new JoinClient.JoinOptions(
-                        TestCluster.issueToken(server, Role.PEER, 1),
-                        Role.PEER,
-                        new NodeName("peer"),
-                        null,
-                        TestCluster.freePort(),
-                        TestCluster.freePort(),
-                        "127.0.0.1",
-                        null));
+        TestCluster.joinAsPeer(node, "peer", TestCluster.issueToken(server, Role.PEER, 1));
         proxy.impersonate(node);
         agent = Agent.start(node, List.of(), backend);
         PublicKey first = addPeer();
@@ -191,21 +163,10 @@ class NetmapTamperingTest {
     private PublicKey addPeer() {
         NodeKeys keys = new NodeKeys(key(), key());
         JoinToken token = JoinToken.parseUnverified(TestCluster.issueToken(server, Role.PEER, 1));
-        server.fabric()
-                .submit(
-                        Actor.system("test"),
-                        new RequestId(UUID.randomUUID().toString()),
-                        new InternalCommand.JoinNode(
-                                token.id(),
-                                NodeId.of(RANDOM.nextLong()),
-                                Role.PEER,
-                                null,
-                                keys,
-                                new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821),
-                                null))
-                .toCompletableFuture()
-                .join()
-                .orThrow();
+        NodeId id = NodeId.of(RANDOM.nextLong());
+        NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
+        TestCluster.submit(
+                server, new InternalCommand.JoinNode(token.id(), id, Role.PEER, null, keys, endpoints, null));
         return keys.main();
     }
 
@@ -223,11 +184,6 @@ class NetmapTamperingTest {
         return peerRow().path("refused").asLong(0);
     }
 
-    /**
-     * Returns an interceptor that replaces every netmap line.
-     *
-     * @param replacement computes the replacement line
-     */
     private StreamInterceptor replacing(UnaryOperator<String> replacement) {
         return (line, out) -> {
             interceptions.incrementAndGet();
@@ -235,9 +191,7 @@ class NetmapTamperingTest {
         };
     }
 
-    /**
-     * Asserts that tampered updates leave the tunnels unchanged, and that the agent catches up when tampering stops.
-     */
+    /** Asserts that tampered netmaps leave the tunnels unchanged and that the agent catches up afterward. */
     private void assertAgentResists(String attack, StreamInterceptor interceptor, boolean expectRejection) {
         List<Set<String>> plansBefore = List.copyOf(backend.plans);
         long rejectedBefore = rejectedCount();
@@ -339,7 +293,6 @@ class NetmapTamperingTest {
                 false);
     }
 
-    /** Verifies that a node is reported as out of date when an attacker withholds its netmap updates. */
     @Test
     void reportsDriftWhenUpdatesAreWithheld() {
         proxy.setInterceptor((line, out) -> interceptions.incrementAndGet());

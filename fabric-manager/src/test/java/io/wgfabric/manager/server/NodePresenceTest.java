@@ -9,77 +9,50 @@ import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
-import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.core.wire.Heartbeat;
 import io.wgfabric.manager.storage.DataDirectory;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Tests that three real managers agree on whether a node is online. */
 @Timeout(180)
 @Tag("integration")
-class NodePresenceTest {
+class NodePresenceTest extends ClusterTestBase {
     private static final List<String> MANAGERS = List.of("m1", "m2", "m3");
 
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
-    @SuppressWarnings("NullAway.Init")
-    private TestCluster cluster;
-
-    @SuppressWarnings("NullAway.Init")
     private TestPeer peer;
 
-    @SuppressWarnings("NullAway.Init")
     private List<ManagerServer> servers;
 
     @BeforeEach
     void start() throws IOException {
-        cluster = new TestCluster(root);
         ManagerServer first = cluster.init("m1");
-        ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
-        ManagerServer third = cluster.join("m3", TestCluster.issueToken(first, Role.MGMT, 1));
+        ManagerServer second = cluster.joinManager("m2", first);
+        ManagerServer third = cluster.joinManager("m3", first);
         servers = List.of(first, second, third);
-        peer = TestPeer.join(root.resolve("peer"), TestCluster.issueToken(first, Role.PEER, 1));
-        await().until(() -> third.fabric().view().node(peer.id()).isPresent()
-                && second.fabric().view().node(peer.id()).isPresent());
-    }
-
-    @AfterEach
-    void stop() {
-        cluster.close();
-    }
-
-    private static List<String> api(ManagerServer server) {
-        ManagerEndpoints services = Objects.requireNonNull(server.self().services());
-        return List.of(services.api());
+        peer = cluster.joinPeer("peer", first);
+        await().until(() -> view(third).node(peer.id()).isPresent()
+                && view(second).node(peer.id()).isPresent());
     }
 
     /** Returns the peer's status as reported by one manager. */
     private JsonNode peerRow(String manager, ManagerServer server) throws IOException {
-        ControlClient client = NodeClientFactory.of(
-                new NodeStore(DataDirectory.nodeDirectory(cluster.dataDirectory(manager))), api(server));
+        NodeStore store = new NodeStore(DataDirectory.nodeDirectory(cluster.dataDirectory(manager)));
+        ControlClient client = NodeClientFactory.of(store, List.of(api(server)));
         return client.call("GET", "/v1/nodes/" + peer.id(), null, JsonNode.class);
     }
 
     private boolean allManagersReport(String status) throws IOException {
         for (int i = 0; i < MANAGERS.size(); i++) {
-            if (!peerRow(MANAGERS.get(i), servers.get(i))
-                    .path("status")
-                    .asString()
-                    .equals(status)) {
+            JsonNode row = peerRow(MANAGERS.get(i), servers.get(i));
+            if (!row.path("status").asString().equals(status)) {
                 return false;
             }
         }
@@ -87,12 +60,9 @@ class NodePresenceTest {
     }
 
     private void sendHeartbeat(ManagerServer server) throws IOException {
-        NodeClientFactory.of(new NodeStore(root.resolve("peer")), api(server))
-                .call(
-                        "POST",
-                        "/v1/heartbeat",
-                        new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0),
-                        Void.class);
+        ControlClient client = NodeClientFactory.of(new NodeStore(root.resolve("peer")), List.of(api(server)));
+        Heartbeat heartbeat = new Heartbeat(1, Revision.ZERO, Revision.ZERO, "1", "test", 0);
+        client.call("POST", "/v1/heartbeat", heartbeat, Void.class);
     }
 
     @Test
@@ -128,14 +98,8 @@ class NodePresenceTest {
             sendHeartbeat(servers.get(0));
             return peerRow("m3", restarted).path("status").asString().equals("online");
         });
-        long differenceMillis = Duration.between(
-                        java.time.Instant.parse(onlineSince),
-                        java.time.Instant.parse(
-                                peerRow("m3", restarted).path("statusSince").asString()))
-                .abs()
-                .toMillis();
-        assertTrue(
-                differenceMillis < 5_000,
-                () -> "the managers' online-since times differ by " + differenceMillis + " ms");
+        String restartedSince = peerRow("m3", restarted).path("statusSince").asString();
+        Duration difference = Duration.between(Instant.parse(onlineSince), Instant.parse(restartedSince));
+        assertTrue(difference.abs().toMillis() < 5_000, "the managers' online-since times differ by " + difference);
     }
 }

@@ -9,64 +9,33 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command.RemoveNode;
-import io.wgfabric.api.FabricView;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.node.Node;
-import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.storage.IdentityStore;
 import io.wgfabric.manager.storage.DataDirectory;
-import io.wgfabric.manager.storage.PassphraseProvider;
-import io.wgfabric.manager.storage.SealingKeyFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletionException;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests recovery from the loss of quorum and from the loss of a manager's disk. */
 @Timeout(240)
 @Tag("integration")
-class QuorumRecoveryTest {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
-    @SuppressWarnings("NullAway.Init")
-    private TestCluster cluster;
-
-    @BeforeEach
-    void setUp() {
-        cluster = new TestCluster(root);
-    }
-
-    @AfterEach
-    void tearDown() {
-        cluster.close();
-    }
-
-    private static FabricView view(ManagerServer server) {
-        return server.fabric().view();
-    }
-
+class QuorumRecoveryTest extends ClusterTestBase {
     private QuorumRecovery open(String name) throws IOException {
         return QuorumRecovery.open(cluster.dataDirectory(name), TestCluster.environment());
     }
@@ -77,23 +46,15 @@ class QuorumRecoveryTest {
         }
     }
 
-    private static String singleLineMessage(Throwable thrown) {
-        String message = String.valueOf(thrown.getMessage());
-        assertEquals(1, message.lines().count(), message);
-        return message;
+    private String assertStartupFails(String name, String text) {
+        return assertOneLineFailure(IOException.class, text, () -> cluster.run(name));
     }
 
-    private String startupError(String name) {
-        return singleLineMessage(assertThrows(IOException.class, () -> cluster.run(name)));
-    }
-
-    /** Creates two managers and stops both. The second one is treated as lost. */
-    private ManagerServer createTwoStoppedManagers() throws IOException {
+    private void createTwoStoppedManagers() throws IOException {
         ManagerServer first = cluster.init("m1");
-        ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+        ManagerServer second = cluster.joinManager("m2", first);
         second.close();
         first.close();
-        return first;
     }
 
     @Test
@@ -102,8 +63,8 @@ class QuorumRecoveryTest {
         String managerToken = TestCluster.issueToken(first, Role.MGMT, 2);
         ManagerServer second = cluster.join("m2", managerToken);
         ManagerServer third = cluster.join("m3", managerToken);
-        TestPeer peer = TestPeer.join(root.resolve("peer"), TestCluster.issueToken(first, Role.PEER, 1));
-        peer.acceptNetmap(peer.awaitNetmap());
+        TestPeer peer = cluster.joinPeer("peer", first);
+        peer.syncNetmap();
         Revision revisionBefore = view(third).revision();
         first.close();
         second.close();
@@ -121,20 +82,14 @@ class QuorumRecoveryTest {
                         .filter(Node::isManager)
                         .map(node -> node.name().text())
                         .toList());
-        ManagerServer fourth = cluster.join("m4", TestCluster.issueToken(restarted, Role.MGMT, 1));
+        ManagerServer fourth = cluster.joinManager("m4", restarted);
         assertEquals(2, fourth.fabric().log().status().voters().size());
-        Netmap latest = peer.acceptNetmap(peer.awaitNetmap());
+        Netmap latest = peer.syncNetmap();
         assertEquals(2, latest.epoch());
         assertEquals(2, latest.managerApis().size());
-        String oldEpochNetmap = TestPeer.signNetmap(
-                restarted,
-                SealingKeyFile.open(cluster.dataDirectory("m3").resolve("sealing.key"), PassphraseProvider.NONE)
-                        .sealingKey(),
-                latest,
-                1,
-                new Revision(9_999));
-        CryptoException error = assertThrows(CryptoException.class, () -> peer.acceptNetmap(oldEpochNetmap));
-        assertTrue(singleLineMessage(error).contains("superseded epoch"));
+        String oldEpochNetmap =
+                TestPeer.signNetmap(restarted, cluster.sealingKey("m3"), latest, 1, new Revision(9_999));
+        assertOneLineFailure(CryptoException.class, "superseded epoch", () -> peer.acceptNetmap(oldEpochNetmap));
         assertThrows(CryptoException.class, () -> peer.restarted().acceptNetmap(oldEpochNetmap));
         AuditEntry entry = view(restarted).audit().stream()
                 .filter(candidate -> candidate.action().equals("recover-cluster"))
@@ -180,12 +135,10 @@ class QuorumRecoveryTest {
     @Test
     void rejectsRecoveryWhileAnotherManagerIsReachable() throws Exception {
         ManagerServer first = cluster.init("m1");
-        cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
+        cluster.joinManager("m2", first);
         first.close();
 
-        String error = singleLineMessage(assertThrows(IOException.class, () -> recover("m1")));
-
-        assertTrue(error.contains("manager m2 at 127.0.0.1:"), error);
+        assertOneLineFailure(IOException.class, "manager m2 at 127.0.0.1:", () -> recover("m1"));
         try (DataDirectory directory = DataDirectory.open(cluster.dataDirectory("m1"))) {
             assertEquals(new DataDirectory.EpochState(1, true, null), directory.epoch());
         }
@@ -195,30 +148,23 @@ class QuorumRecoveryTest {
     void rejectsRecoveryOfRunningManager() throws Exception {
         cluster.init("m1");
 
-        assertTrue(singleLineMessage(assertThrows(IOException.class, () -> open("m1")))
-                .contains("in use"));
+        assertOneLineFailure(IOException.class, "in use", () -> open("m1"));
     }
 
-    /**
-     * Verifies that a manager refuses to start after an interrupted recovery until the recovery is retried.
-     *
-     * @param steps the number of steps completed before the process was killed
-     */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
-    void interruptedRecoveryBlocksStartupUntilRetried(int steps) throws Exception {
+    void interruptedRecoveryBlocksStartupUntilRetried(int completedSteps) throws Exception {
         createTwoStoppedManagers();
         try (QuorumRecovery recovery = open("m1")) {
             recovery.begin("root", "two disks failed");
-            if (steps >= 2) {
+            if (completedSteps >= 2) {
                 recovery.makeSoleVoter();
             }
-            if (steps >= 3) {
+            if (completedSteps >= 3) {
                 recovery.commitEpoch();
             }
         }
-        assertTrue(
-                startupError("m1").contains("fabric server recover --data " + cluster.dataDirectory("m1") + " --yes"));
+        assertStartupFails("m1", "fabric server recover --data " + cluster.dataDirectory("m1") + " --yes");
         try (QuorumRecovery recovery = open("m1")) {
             assertTrue(recovery.plan().inProgress());
             assertEquals(2, recovery.plan().epoch());
@@ -252,18 +198,13 @@ class QuorumRecoveryTest {
         recover("m1");
         ManagerServer recovered = cluster.run("m1");
 
-        String error = startupError("m2");
-
-        assertTrue(error.contains("recovered to epoch 2"), error);
+        String error = assertStartupFails("m2", "recovered to epoch 2");
         assertTrue(error.contains("still in epoch 1"), error);
         assertEquals(1, recovered.fabric().log().status().voters().size());
         assertEquals(1, view(recovered).nodes().size());
     }
 
-    /**
-     * Verifies that a joining manager saves the other managers' addresses before it opens its Raft log. A manager must
-     * be able to detect a recovery that excluded it, even if it stopped before replicating any state.
-     */
+    /** A manager must be able to detect a recovery that excluded it, even if it has replicated no state yet. */
     @Test
     void joinPersistsManagerAddressesBeforeOpeningLog() throws Exception {
         ManagerServer first = cluster.init("m1");
@@ -279,7 +220,7 @@ class QuorumRecoveryTest {
 
         cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1), TestCluster.environment(recordingFactory));
 
-        String api = Objects.requireNonNull(first.self().services()).api();
+        String api = api(first);
         assertTrue(
                 savedAddresses.get(0).contains("\"" + api + "\""), "expected " + savedAddresses + " to contain " + api);
     }
@@ -291,34 +232,21 @@ class QuorumRecoveryTest {
         ManagerServer second = cluster.join("m2", token);
         ManagerServer third = cluster.join("m3", token);
         third.close();
-        second.fabric()
-                .submit(
-                        Actor.system("test"),
-                        new RequestId("out"),
-                        new RemoveNode(third.self().id(), "test"))
-                .toCompletableFuture()
-                .join()
-                .orThrow();
+        TestCluster.submit(second, new RemoveNode(third.self().id(), "test"));
 
-        assertTrue(startupError("m3").contains("no longer a cluster member"));
+        assertStartupFails("m3", "no longer a cluster member");
     }
 
-    /**
-     * Verifies that a manager whose Raft log is missing refuses to start. A voter that restarted empty under its old ID
-     * would lose the votes and entries that it had acknowledged.
-     */
+    /** A Raft voter that restarted with an empty log would lose the votes and entries that it had acknowledged. */
     @Test
     void managerWithMissingLogFailsToStart() throws Exception {
         ManagerServer first = cluster.init("m1");
-        cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1)).close();
+        cluster.joinManager("m2", first).close();
         TestPeer.deleteRecursively(cluster.dataDirectory("m2").resolve("raft"));
 
-        String error = startupError("m2");
-
-        assertTrue(error.contains("the Raft log is missing"), error);
+        assertStartupFails("m2", "the Raft log is missing");
         assertFalse(Files.exists(cluster.dataDirectory("m2").resolve("raft")));
-        assertTrue(singleLineMessage(assertThrows(IOException.class, () -> open("m2")))
-                .contains("the Raft log is missing"));
+        assertOneLineFailure(IOException.class, "the Raft log is missing", () -> open("m2"));
     }
 
     @Test
@@ -329,10 +257,9 @@ class QuorumRecoveryTest {
         ManagerServer third = cluster.join("m3", token);
         third.close();
         TestPeer.deleteRecursively(cluster.dataDirectory("m3"));
-        ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
-                .call("DELETE", "/v1/nodes/m3", null, Void.class);
+        cluster.operatorClient("m1").call("DELETE", "/v1/nodes/m3", null, Void.class);
 
-        ManagerServer restarted = cluster.join("m3", TestCluster.issueToken(first, Role.MGMT, 1));
+        ManagerServer restarted = cluster.joinManager("m3", first);
 
         assertNotEquals(third.self().id(), restarted.self().id());
         assertEquals(new NodeName("m3"), restarted.self().name());
@@ -345,28 +272,16 @@ class QuorumRecoveryTest {
         copy(cluster.dataDirectory("m1"), copy);
         cluster.run("m1");
 
-        IOException error = assertThrows(
-                IOException.class,
-                () -> ManagerServer.run(copy, TestCluster.settings("m1"), TestCluster.environment()));
-
-        assertTrue(singleLineMessage(error).contains("is a copy of its data directory"));
+        Executable runCopy = () -> ManagerServer.run(copy, TestCluster.settings("m1"), TestCluster.environment());
+        assertOneLineFailure(IOException.class, "is a copy of its data directory", runCopy);
     }
 
     private static void copy(Path from, Path to) throws IOException {
-        Files.walkFileTree(from, new SimpleFileVisitor<>() {
-            @Override
-            public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes)
-                    throws IOException {
-                Files.createDirectories(to.resolve(from.relativize(directory)));
-                return FileVisitResult.CONTINUE;
+        try (Stream<Path> tree = Files.walk(from)) {
+            for (Path path : tree.toList()) {
+                Files.copy(path, to.resolve(from.relativize(path)));
             }
-
-            @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
-                Files.copy(file, to.resolve(from.relativize(file)));
-                return FileVisitResult.CONTINUE;
-            }
-        });
+        }
     }
 
     @Test
@@ -375,7 +290,7 @@ class QuorumRecoveryTest {
         first.close();
         recover("m1");
         ManagerServer restarted = cluster.run("m1");
-        cluster.join("m2", TestCluster.issueToken(restarted, Role.MGMT, 1)).close();
+        cluster.joinManager("m2", restarted).close();
 
         try (DataDirectory directory = DataDirectory.open(cluster.dataDirectory("m2"))) {
             assertEquals(new DataDirectory.EpochState(2, true, null), directory.epoch());

@@ -17,6 +17,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.net.PublicKey;
 import io.wgfabric.api.node.ManagerEndpoints;
+import io.wgfabric.api.node.Node;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.api.node.NodeKeys;
 import io.wgfabric.api.security.Actor;
@@ -106,7 +107,6 @@ class ReplicationAuthorizerTest {
                 (proxy, method, arguments) -> status);
     }
 
-    /** Returns the authorizer of a manager that has just started. */
     private ReplicationAuthorizer newAuthorizer(RaftMemberStatus.Role role) {
         ReplicationAuthorizer authorizer = new ReplicationAuthorizer();
         authorizer.update(fakeLog(role), fabric.view());
@@ -123,8 +123,8 @@ class ReplicationAuthorizerTest {
     /** A peer can reach a manager's replication port through its tunnel, but must not be allowed to connect. */
     @Test
     void deniesPeerOverlayAddresses() throws Exception {
-        joinPeer(11, null, "192.0.2.9");
-        joinPeer(12, Address.parse("10.0.200.7"), "192.0.2.9");
+        joinPeer(11, null);
+        joinPeer(12, Address.parse("10.0.200.7"));
         ReplicationAuthorizer authorizer = newAuthorizer(RaftMemberStatus.Role.LEADER);
 
         assertTrue(authorizer.isAllowedSource(overlayAddress(2)));
@@ -148,29 +148,21 @@ class ReplicationAuthorizerTest {
                 "a manager's underlay address should be allowed");
     }
 
-    private void joinPeer(int number, @Nullable Address address, String endpointAddress) {
+    private void joinPeer(int number, @Nullable Address address) {
         TokenId token = TokenId.of(number);
         submit(new InternalCommand.CreateToken(
                 token, Role.PEER, null, Duration.ofHours(1), 1, Collections.emptySortedSet(), address, false));
+        NodeName name = new NodeName("p" + number);
+        NodeKeys keys = new NodeKeys(key(2 * number), key(2 * number + 1));
+        NodeEndpoints endpoints = new NodeEndpoints(List.of(Address.parse("192.0.2.9")), 51820, 51821);
         submit(
-                new Actor(Actor.Kind.TOKEN, token.text(), endpointAddress),
-                new InternalCommand.JoinNode(
-                        token,
-                        NodeId.of(number),
-                        Role.PEER,
-                        new NodeName("p" + number),
-                        new NodeKeys(key(2 * number), key(2 * number + 1)),
-                        new NodeEndpoints(List.of(Address.parse(endpointAddress)), 51820, 51821),
-                        null));
+                new Actor(Actor.Kind.TOKEN, token.text(), "192.0.2.9"),
+                new InternalCommand.JoinNode(token, NodeId.of(number), Role.PEER, name, keys, endpoints, null));
     }
 
     private InetAddress overlayAddress(int node) {
-        return fabric.view()
-                .node(NodeId.of(node))
-                .orElseThrow()
-                .addresses()
-                .get(0)
-                .toInetAddress();
+        Node found = fabric.view().node(NodeId.of(node)).orElseThrow();
+        return found.addresses().get(0).toInetAddress();
     }
 
     @Test

@@ -4,18 +4,14 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.SecretCipher;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.manager.storage.DataDirectory;
 import io.wgfabric.manager.storage.OperatorFile;
-import io.wgfabric.manager.storage.PassphraseProvider;
-import io.wgfabric.manager.storage.SealingKeyFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -24,41 +20,31 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** Checks that only a manager's key file contains a plaintext cluster secret, both before and after a rotation. */
 @Timeout(120)
-class SecretsOnDiskTest {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
+class SecretsOnDiskTest extends ClusterTestBase {
     private final SecretScanner scanner = new SecretScanner();
 
     @Test
     void onlyKeyFileContainsPlaintextSecrets() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer first = cluster.init("m1");
-            ManagerServer second = cluster.join("m2", TestCluster.issueToken(first, Role.MGMT, 1));
-            ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
-                    .call("PUT", "/v1/mesh/preshared-keys", Map.of("on", true), JsonNode.class);
-            registerSecrets(cluster, first, "first ");
-            snapshot(first, second);
-            assertEquals(
-                    Set.of("m1/sealing.key: first sealing key", "m2/sealing.key: first sealing key"), findSecrets());
+        ManagerServer first = cluster.init("m1");
+        ManagerServer second = cluster.joinManager("m2", first);
+        cluster.operatorClient("m1").call("PUT", "/v1/mesh/preshared-keys", Map.of("on", true), JsonNode.class);
+        registerSecrets(first, "first ");
+        snapshot(first, second);
+        assertEquals(Set.of("m1/sealing.key: first sealing key", "m2/sealing.key: first sealing key"), findSecrets());
 
-            ManagerApiClientFactory.forDataDirectory(cluster.dataDirectory("m1"))
-                    .call("POST", "/v1/sealing-key/rotate", null, Void.class);
-            for (String name : List.of("m1", "m2")) {
-                await().until(() -> SealingKeyRotation.unsealsAll(first.fabric().view(), key(cluster, name)));
-            }
-            registerSecrets(cluster, first, "second ");
-            Set<String> expected = Set.of("m1/sealing.key: second sealing key", "m2/sealing.key: second sealing key");
-            assertEquals(expected, findSecrets());
-            snapshot(first, second);
-            assertEquals(expected, findSecrets());
+        cluster.operatorClient("m1").call("POST", "/v1/sealing-key/rotate", null, Void.class);
+        for (String name : List.of("m1", "m2")) {
+            await().until(() -> SealingKeyRotation.unsealsAll(view(first), cluster.sealingKey(name)));
         }
+        registerSecrets(first, "second ");
+        Set<String> expected = Set.of("m1/sealing.key: second sealing key", "m2/sealing.key: second sealing key");
+        assertEquals(expected, findSecrets());
+        snapshot(first, second);
+        assertEquals(expected, findSecrets());
     }
 
     private static void snapshot(ManagerServer... servers) throws IOException {
@@ -67,17 +53,11 @@ class SecretsOnDiskTest {
         }
     }
 
-    private static byte[] key(TestCluster cluster, String name) throws IOException {
-        return SealingKeyFile.open(cluster.dataDirectory(name).resolve("sealing.key"), PassphraseProvider.NONE)
-                .sealingKey();
-    }
-
-    private void registerSecrets(TestCluster cluster, ManagerServer server, String prefix) throws IOException {
-        byte[] sealingKey = key(cluster, "m1");
+    private void registerSecrets(ManagerServer server, String prefix) throws IOException {
+        byte[] sealingKey = cluster.sealingKey("m1");
         scanner.register(prefix + "sealing key", sealingKey);
         SecretCipher sealer = new SecretCipher(sealingKey);
-        server.fabric()
-                .view()
+        view(server)
                 .sealedSecrets()
                 .forEach((name, ciphertext) -> scanner.registerClusterSecret(name, sealer.unseal(name, ciphertext)));
         assertTrue(scanner.names().containsAll(List.of("authority-key", "token-key", "config-key", "preshared-key-1")));
@@ -92,7 +72,6 @@ class SecretsOnDiskTest {
         return findings;
     }
 
-    /** Verifies that the scanner finds a secret in every encoding, so that an empty scan result is meaningful. */
     @Test
     void scannerFindsEveryEncoding() {
         byte[] secret = KeyPairs.generateEd25519().getPrivate().getEncoded();

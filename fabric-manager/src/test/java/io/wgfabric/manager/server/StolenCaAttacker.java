@@ -82,7 +82,6 @@ final class StolenCaAttacker {
         }
     }
 
-    /** Returns whether a manager serves the netmap to the attacker. */
     boolean canAccessApi(ManagerServer server, TrustBundle trustBundle) {
         return canAccessApi(tls(trustBundle), server);
     }
@@ -112,13 +111,9 @@ final class StolenCaAttacker {
         KeyPair signingKey = KeyPairs.generateEd25519();
         X509Certificate signer = ca.issueNetmapSigner(
                 cluster, Math.max(1, template.minSignerGeneration()), signingKey.getPublic(), Instant.now());
-        return new NetmapSigner(signingKey.getPrivate(), signer, ca.certificate())
-                .sign(new Netmap(
-                        template.cluster(),
-                        template.epoch(),
-                        new Revision(template.revision().number() + 1_000),
-                        template.mtu(),
-                        template.pools(),
-                        template.members()));
+        Revision revision = new Revision(template.revision().number() + 1_000);
+        Netmap forged = new Netmap(
+                template.cluster(), template.epoch(), revision, template.mtu(), template.pools(), template.members());
+        return new NetmapSigner(signingKey.getPrivate(), signer, ca.certificate()).sign(forged);
     }
 }

@@ -92,10 +92,7 @@ class StunServerTest {
         }
     }
 
-    /**
-     * Verifies that STUN responses are rate-limited per source address. Requests with a spoofed source address must not
-     * cause a flood of responses.
-     */
+    /** STUN requests with a spoofed source address must not cause a flood of responses. */
     @Test
     void rateLimitsResponsesPerSource() throws Exception {
         try (StunServer server = StunServer.start("127.0.0.1", 0);
@@ -107,8 +104,7 @@ class StunServerTest {
             long startNanos = System.nanoTime();
             int responses = 0;
             try {
-                // Send one request at a time so that no buffer overflows. The first timeout then means that the limit
-                // was hit.
+                // One request at a time, so that a timeout means the rate limit, not a buffer overflow.
                 while (responses < 100 * StunServer.BURST) {
                     socket.send(new DatagramPacket(request, request.length, serverAddress));
                     socket.receive(response);

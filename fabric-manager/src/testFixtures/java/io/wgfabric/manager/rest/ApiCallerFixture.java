@@ -7,6 +7,7 @@ import io.wgfabric.api.common.Role;
 import io.wgfabric.api.common.TokenId;
 import io.wgfabric.api.node.ManagerEndpoints;
 import io.wgfabric.api.security.Operator.AccessLevel;
+import io.wgfabric.core.crypto.CertificateAuthority;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.crypto.ManagerEncryptionKey;
 import io.wgfabric.core.crypto.NodeIdentity;
@@ -31,10 +32,7 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs managers and provides an API client for each kind of caller in the authorization matrix. The matrix is in
- * {@code rights.txt}.
- */
+/** Runs managers and provides an API client for each kind of caller that {@code rights.txt} lists. */
 final class ApiCallerFixture implements AutoCloseable {
     /** Placeholder response for a stream that opened successfully and therefore never completes. */
     static final TestResponse STREAM_OPENED = new TestResponse(200, "", "", "", "", false, Version.HTTP_2);
@@ -49,7 +47,6 @@ final class ApiCallerFixture implements AutoCloseable {
     private final Map<String, TestRestClient> clients = new LinkedHashMap<>();
     private final TestManager.JoinedNode removed;
 
-    /** The response that one caller received, with its HTTP status. */
     record CallResult(int status, TestResponse response) {
         CallResult(TestResponse response) {
             this(response.status(), response);
@@ -76,7 +73,7 @@ final class ApiCallerFixture implements AutoCloseable {
         return admin;
     }
 
-    /** Calls a route as each kind of caller and returns the results by kind. Each call targets a fresh node. */
+    /** Calls an API route as each kind of caller, on a new node each time, and returns the results by kind. */
     Map<String, CallResult> call(String route) throws Exception {
         Map<String, CallResult> results = new LinkedHashMap<>();
         for (Map.Entry<String, TestRestClient> caller : clients.entrySet()) {
@@ -114,7 +111,6 @@ final class ApiCallerFixture implements AutoCloseable {
         return newNode(manager, manager.issueToken(Role.PEER, 1).token().id());
     }
 
-    /** Adds a node that awaits approval. */
     static NodeId newPendingNode(TestManager manager) {
         TokenId token = TokenId.of(RANDOM.nextLong());
         manager.submit(new InternalCommand.CreateToken(
@@ -124,14 +120,9 @@ final class ApiCallerFixture implements AutoCloseable {
 
     private static NodeId newNode(TestManager manager, TokenId token) {
         NodeId id = NodeId.of(RANDOM.nextLong());
+        NodeName name = new NodeName("n" + id.text());
         manager.submit(new InternalCommand.JoinNode(
-                token,
-                id,
-                Role.PEER,
-                new NodeName("n" + id.text()),
-                TestManager.newKeys(),
-                TestManager.endpoints(),
-                null));
+                token, id, Role.PEER, name, TestManager.newKeys(), TestManager.endpoints(), null));
         return id;
     }
 
@@ -140,20 +131,15 @@ final class ApiCallerFixture implements AutoCloseable {
         return call(client, route, node, manager, KeyPairs.generateP256());
     }
 
-    /**
-     * Calls a route with one client and returns the result.
-     *
-     * @param identity the key pair of the caller's certificate
-     */
     private static CallResult call(
-            TestRestClient client, String route, NodeId node, TestManager manager, KeyPair identity) throws Exception {
+            TestRestClient client, String route, NodeId node, TestManager manager, KeyPair callerKey) throws Exception {
         String method = route.substring(0, route.indexOf(' '));
         String path = SampleRequests.path(route, node.text(), manager);
         if (path.equals("/v1/watch")) {
             return watch(client);
         }
         SampleRequests.prepare(route, node, manager);
-        String body = SampleRequests.body(route, manager, identity);
+        String body = SampleRequests.body(route, manager, callerKey);
         return new CallResult(body == null ? client.send(method, path) : client.send(method, path, body));
     }
 
@@ -162,18 +148,14 @@ final class ApiCallerFixture implements AutoCloseable {
         return new CallResult(rejection == null ? STREAM_OPENED : rejection);
     }
 
-    /**
-     * Returns a client that always presents either an expired certificate from this cluster's CA or one from a foreign
-     * CA.
-     */
+    /** Returns a client with a rejected certificate: expired if the cluster's own CA issues it, otherwise foreign. */
     private TestRestClient clientWithCertificateFrom(TestManager issuer, NodeId node) throws Exception {
         KeyPair keyPair = KeyPairs.generateP256();
-        NodeIdentity identity = new NodeIdentity(issuer.context.keyring().cluster(), Role.PEER, node);
+        NodeIdentity callerKey = new NodeIdentity(issuer.context.keyring().cluster(), Role.PEER, node);
         Duration age = issuer == admin ? EXPIRED_CERTIFICATE_AGE : Duration.ZERO;
-        X509Certificate certificate = issuer.context
-                .keyring()
-                .ca()
-                .issueNode(keyPair.getPublic(), identity, issuer.clock.instant().minus(age));
+        CertificateAuthority ca = issuer.context.keyring().ca();
+        X509Certificate certificate = ca.issueNode(
+                keyPair.getPublic(), callerKey, issuer.clock.instant().minus(age));
         SSLContext tls = SSLContext.getInstance("TLSv1.3");
         tls.init(
                 new KeyManager[] {new FixedCertificateKeyManager(keyPair.getPrivate(), certificate)},

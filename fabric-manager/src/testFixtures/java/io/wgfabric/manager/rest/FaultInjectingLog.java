@@ -24,12 +24,10 @@ public final class FaultInjectingLog implements ReplicatedLog {
         this.delegate = delegate;
     }
 
-    /** Applies the function to the log's status from now on. */
     void overrideStatus(UnaryOperator<RaftMemberStatus> override) {
         statusOverride = override;
     }
 
-    /** Makes the log report no leader from now on. */
     public void loseLeader() {
         overrideStatus(FaultInjectingLog::withoutLeader);
     }
@@ -58,13 +56,11 @@ public final class FaultInjectingLog implements ReplicatedLog {
         failure = ReplicatedLogException.noQuorum(message);
     }
 
-    /** Ends the simulated loss of the leader or quorum. */
     public void restoreQuorum() {
         statusOverride = UnaryOperator.identity();
         failure = null;
     }
 
-    /** Returns how many requests were rejected for lack of a quorum. */
     public int rejectionCount() {
         return rejectionCount.get();
     }

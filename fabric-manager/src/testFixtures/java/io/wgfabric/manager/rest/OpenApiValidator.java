@@ -25,7 +25,7 @@ final class OpenApiValidator {
         return document;
     }
 
-    /** Returns the routes as {@code METHOD PATH}, in document order. */
+    /** Returns the routes of the OpenAPI document in order, each as {@code METHOD PATH}. */
     List<String> routes() {
         List<String> routes = new ArrayList<>();
         for (Map.Entry<String, JsonNode> path : document.path("paths").properties()) {
@@ -49,7 +49,6 @@ final class OpenApiValidator {
                 .anyMatch(caller -> caller.asString().matches("viewer|operator|admin"));
     }
 
-    /** Returns the names of a route's query parameters. */
     List<String> queryParameters(String route) {
         return operation(route)
                 .path("parameters")
@@ -59,7 +58,7 @@ final class OpenApiValidator {
                 .toList();
     }
 
-    /** Returns the ways in which a response violates the document, or an empty list if it conforms. */
+    /** Lists the ways in which a response violates the OpenAPI document. */
     List<String> validate(String route, TestResponse response) {
         List<String> violations = new ArrayList<>();
         JsonNode responseSpec = operation(route).path("responses").path(String.valueOf(response.status()));
@@ -122,18 +121,14 @@ final class OpenApiValidator {
                 .map(JsonNode::asString)
                 .filter(name -> !value.has(name))
                 .forEach(name -> violations.add(location + "." + name + " is missing"));
-        boolean freeForm = !schema.has("properties")
-                && !schema.path("additionalProperties").isObject();
+        JsonNode additional = schema.path("additionalProperties");
+        boolean freeForm = !schema.has("properties") && !additional.isObject();
         for (Map.Entry<String, JsonNode> field : value.properties()) {
             JsonNode fieldSchema = schema.path("properties").path(field.getKey());
             if (!fieldSchema.isMissingNode()) {
                 validateValue(location + "." + field.getKey(), fieldSchema, field.getValue(), violations);
-            } else if (schema.path("additionalProperties").isObject()) {
-                validateValue(
-                        location + "." + field.getKey(),
-                        schema.path("additionalProperties"),
-                        field.getValue(),
-                        violations);
+            } else if (additional.isObject()) {
+                validateValue(location + "." + field.getKey(), additional, field.getValue(), violations);
             } else if (!freeForm) {
                 violations.add(location + "." + field.getKey() + " is not documented");
             }

@@ -5,7 +5,6 @@ import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.OperatorId;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.DnsRecord;
@@ -16,10 +15,12 @@ import io.wgfabric.api.security.Operator;
 import io.wgfabric.api.security.Operator.AccessLevel;
 import io.wgfabric.api.security.SigningKeyGenerations;
 import io.wgfabric.api.security.SigningKeyType;
+import io.wgfabric.core.DeviceAdmission;
 import io.wgfabric.core.crypto.Certificates;
 import io.wgfabric.core.crypto.KeyPairs;
 import io.wgfabric.core.state.InternalCommand;
 import io.wgfabric.core.wire.DeviceMessages.SetGatewaysRequest;
+import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -71,17 +72,12 @@ final class SampleRequests {
         return BODIES.containsKey(route);
     }
 
-    /** Returns a fresh request body for a route, or null if the route has none. */
     static @Nullable String body(String route, TestManager manager) {
         return body(route, manager, KeyPairs.generateP256());
     }
 
-    /**
-     * Returns a fresh request body for a route and caller, or null if the route has none.
-     *
-     * @param identity the key pair of the caller's certificate
-     */
-    static @Nullable String body(String route, TestManager manager, KeyPair identity) {
+    /** Returns a new valid request body for an API route, or null if the route takes none. */
+    static @Nullable String body(String route, TestManager manager, KeyPair callerKey) {
         String template = BODIES.get(route);
         if (template == null) {
             return null;
@@ -89,56 +85,44 @@ final class SampleRequests {
         boolean flag = FLAGS.getAndIncrement() % 2 == 0;
         return template.replace("{request}", UUID.randomUUID().toString())
                 .replace("{key}", TestManager.newKey().toString())
-                .replace(
-                        "{device-token}",
-                        template.contains("{device-token}")
-                                ? manager.issueToken(Role.DEVICE, 1).text()
-                                : "")
+                .replace("{device-token}", template.contains("{device-token}") ? newToken(Role.DEVICE, manager) : "")
                 .replace("{gateway-key}", route.contains("/devices") ? gatewayKey(manager) : "")
                 .replace("{link}", template.contains("{link}") ? manager.newSignInCode() : "")
                 .replace("{key2}", TestManager.newKey().toString())
                 .replace("{port}", String.valueOf(1 + RANDOM.nextInt(60_000)))
-                .replace("{csr}", template.contains("{csr}") ? certificateRequest(identity) : "")
+                .replace("{csr}", template.contains("{csr}") ? certificateRequest(callerKey) : "")
                 .replace("{flag}", String.valueOf(flag))
                 .replace("{network}", advertised.get(flag ? 0 : 1).toString())
                 .replace("{operator}", OperatorId.of(RANDOM.nextLong()).text())
                 .replace("{oldest}", String.valueOf(tokenSigningKeys(manager).oldest()))
                 .replace("{address}", nextAddress().toString())
                 .replace("{pool}", "10." + (1 + RANDOM.nextInt(254)) + "." + RANDOM.nextInt(256) + ".0/24")
-                .replace(
-                        "{token}",
-                        template.contains("{token}")
-                                ? manager.issueToken(Role.PEER, 1).text()
-                                : "");
+                .replace("{token}", template.contains("{token}") ? newToken(Role.PEER, manager) : "");
+    }
+
+    private static String newToken(Role role, TestManager manager) {
+        return manager.issueToken(role, 1).text();
     }
 
     /** Configures both the given node and the manager as gateways for agentless devices. */
     private static void makeGateway(NodeId node, TestManager manager) {
-        manager.context
-                .devices()
-                .setGateways(
-                        Actor.system("test"),
-                        new RequestId(UUID.randomUUID().toString()),
-                        new SetGatewaysRequest(
-                                List.of(node.text(), manager.context.self().text()), null, null, null))
+        List<String> gateways = List.of(node.text(), manager.context.self().text());
+        SetGatewaysRequest request = new SetGatewaysRequest(gateways, null, null, null);
+        DeviceAdmission devices = manager.context.devices();
+        devices.setGateways(Actor.system("test"), TestCluster.newRequestId(), request)
                 .toCompletableFuture()
                 .join();
     }
 
     private static String gatewayKey(TestManager manager) {
         manager.context.devices().ensureGateways(false).toCompletableFuture().join();
-        return Base64.getEncoder()
-                .encodeToString(manager.context
-                        .devices()
-                        .keysFor(manager.context.self())
-                        .orElseThrow()
-                        .privateKey()
-                        .toArray());
+        var keys = manager.context.devices().keysFor(manager.context.self()).orElseThrow();
+        return Base64.getEncoder().encodeToString(keys.privateKey().toArray());
     }
 
-    private static String certificateRequest(KeyPair identity) {
+    private static String certificateRequest(KeyPair callerKey) {
         return Base64.getEncoder()
-                .encodeToString(Certificates.createCsr(identity).toArray());
+                .encodeToString(Certificates.createCsr(callerKey).toArray());
     }
 
     private static Prefix nextSubnet() {
@@ -150,9 +134,9 @@ final class SampleRequests {
         return Prefix.parse("10.0.0.0/16").at(30_000 + ADDRESSES.getAndIncrement() % 30_000);
     }
 
-    /** Puts a node into the state that the route requires. */
+    /** Changes a node's state so that a request to the given API route can succeed. */
     static void prepare(String route, NodeId node, TestManager manager) {
-        if (manager.context.fabric().view().node(node).filter(Node::isActive).isEmpty()) {
+        if (manager.view().node(node).filter(Node::isActive).isEmpty()) {
             return;
         }
         switch (route) {
@@ -163,8 +147,7 @@ final class SampleRequests {
             }
             case "PUT /v1/nodes/{id}/hub" ->
                 manager.submit(new InternalCommand.OfferRoutes(
-                        node,
-                        manager.context.fabric().view().cluster().orElseThrow().pools()));
+                        node, manager.view().cluster().orElseThrow().pools()));
             case "GET /v1/nodes/{id}/gateway-keys" -> {
                 prepare("PUT /v1/nodes/{id}/hub", node, manager);
                 manager.submit(new Command.SetHub(node, true));
@@ -181,11 +164,9 @@ final class SampleRequests {
     static String path(String route, String node, TestManager manager) {
         String path = route.substring(route.indexOf(' ') + 1);
         if (path.contains("{operator}")) {
-            Operator operator = new Operator(
-                    OperatorId.of(RANDOM.nextLong()),
-                    UUID.randomUUID().toString(),
-                    AccessLevel.VIEWER,
-                    Bytes.of(new byte[32]));
+            String name = UUID.randomUUID().toString();
+            Operator operator =
+                    new Operator(OperatorId.of(RANDOM.nextLong()), name, AccessLevel.VIEWER, Bytes.of(new byte[32]));
             manager.submit(new Command.CreateOperator(operator));
             return path.replace("{operator}", operator.id().text());
         }
@@ -224,10 +205,7 @@ final class SampleRequests {
             }
             var unused = manager.context
                     .signing()
-                    .rotate(
-                            Actor.system("test"),
-                            new RequestId(UUID.randomUUID().toString()),
-                            SigningKeyType.TOKEN)
+                    .rotate(Actor.system("test"), TestCluster.newRequestId(), SigningKeyType.TOKEN)
                     .toCompletableFuture()
                     .join();
         }
@@ -242,6 +220,6 @@ final class SampleRequests {
     }
 
     private static SigningKeyGenerations tokenSigningKeys(TestManager manager) {
-        return manager.context.fabric().view().signingKeyGenerations(SigningKeyType.TOKEN);
+        return manager.view().signingKeyGenerations(SigningKeyType.TOKEN);
     }
 }

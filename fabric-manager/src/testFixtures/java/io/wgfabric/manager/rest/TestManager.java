@@ -1,13 +1,15 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
+
 import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.FabricView;
 import io.wgfabric.api.Outcome;
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.ClusterId;
 import io.wgfabric.api.common.NodeId;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
@@ -39,6 +41,7 @@ import io.wgfabric.core.manager.PresharedKeyIssuer;
 import io.wgfabric.core.manager.RejectionAggregator;
 import io.wgfabric.core.manager.SealingKeyRotation;
 import io.wgfabric.core.manager.SigningKeyRotation;
+import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.presence.NetmapDriftDetector;
 import io.wgfabric.core.presence.NodePresenceTracker;
 import io.wgfabric.core.ratelimit.RateLimiter;
@@ -62,7 +65,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -80,7 +82,6 @@ final class TestManager implements AutoCloseable {
     private final ServerSettings settings = TestCluster.settings("m1");
     private final AutoCloseable server;
 
-    /** A node that has joined the cluster, with its credentials. */
     record JoinedNode(NodeId id, String name, KeyPair keyPair, SSLContext tls, JoinResponse joinResponse) {}
 
     private TestManager(AccessLevel access, Duration stallTimeout, int burst) {
@@ -93,24 +94,12 @@ final class TestManager implements AutoCloseable {
         byte[] sealingKey = SecretCipher.generateKey();
         SecretCipher sealer = new SecretCipher(sealingKey);
         ReplicatedFabric fabric = ReplicatedFabric.open(log, clock);
-        submit(
-                fabric,
-                ClusterKeyring.bootstrap(
-                        cluster,
-                        List.of(Prefix.parse("10.0.0.0/16")),
-                        sealer,
-                        new Operator(operator.id(), "first", access, operator.hash()),
-                        clock.instant()));
-        submit(
-                fabric,
-                new InternalCommand.JoinNode(
-                        null,
-                        self,
-                        Role.MGMT,
-                        new NodeName("m1"),
-                        newKeys(),
-                        endpoints(),
-                        new ManagerEndpoints("127.0.0.1:1", "127.0.0.1:2", FeatureLevels.LATEST, null)));
+        Operator first = new Operator(operator.id(), "first", access, operator.hash());
+        List<Prefix> pools = List.of(Prefix.parse("10.0.0.0/16"));
+        submit(fabric, ClusterKeyring.bootstrap(cluster, pools, sealer, first, clock.instant()));
+        ManagerEndpoints services = new ManagerEndpoints("127.0.0.1:1", "127.0.0.1:2", FeatureLevels.LATEST, null);
+        NodeName name = new NodeName("m1");
+        submit(fabric, new InternalCommand.JoinNode(null, self, Role.MGMT, name, newKeys(), endpoints(), services));
         submit(fabric, new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
         ClusterKeyring keyring =
                 ClusterKeyring.tracking(fabric::view, view -> sealer, CertificateAuthority.NODE_CERT_LIFETIME);
@@ -154,11 +143,6 @@ final class TestManager implements AutoCloseable {
         return new TestManager(AccessLevel.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
     }
 
-    /**
-     * Starts a manager with one operator.
-     *
-     * @param access the role of the manager's only operator
-     */
     static TestManager start(AccessLevel access) {
         return new TestManager(access, NetmapUpdateSender.STALL_TIMEOUT, UNLIMITED);
     }
@@ -167,11 +151,7 @@ final class TestManager implements AutoCloseable {
         return new TestManager(AccessLevel.ADMIN, stallTimeout, UNLIMITED);
     }
 
-    /**
-     * Starts a manager that limits unauthenticated requests.
-     *
-     * @param burst the total number of unauthenticated requests allowed; the limit never refills
-     */
+    /** Starts a manager that allows only the given total number of unauthenticated requests. */
     static TestManager start(int burst) {
         return new TestManager(AccessLevel.ADMIN, NetmapUpdateSender.STALL_TIMEOUT, burst);
     }
@@ -181,20 +161,26 @@ final class TestManager implements AutoCloseable {
     }
 
     ClusterTrustManager trust() {
-        return new ClusterTrustManager(
-                context.keyring().ca().certificate(),
-                context.keyring().cluster(),
-                identity -> identity.role() == Role.MGMT,
-                clock);
+        return trust(clock);
     }
 
     /** Returns a trust manager that validates certificates as of this manager's start time, ignoring its clock. */
     ClusterTrustManager trustIgnoringExpiry() {
+        return trust(InstantSource.fixed(startedAt));
+    }
+
+    private ClusterTrustManager trust(InstantSource time) {
+        ClusterKeyring keyring = context.keyring();
         return new ClusterTrustManager(
-                context.keyring().ca().certificate(),
-                context.keyring().cluster(),
-                identity -> identity.role() == Role.MGMT,
-                InstantSource.fixed(startedAt));
+                keyring.ca().certificate(), keyring.cluster(), identity -> identity.role() == Role.MGMT, time);
+    }
+
+    NetmapVerifier netmapVerifier() {
+        return new NetmapVerifier(context.keyring().cluster(), context.keyring()::trustBundle, clock);
+    }
+
+    FabricView view() {
+        return context.fabric().view();
     }
 
     int port() {
@@ -206,7 +192,11 @@ final class TestManager implements AutoCloseable {
     }
 
     TestRestClient operatorClient() {
-        return new TestRestClient(port(), TlsContexts.context(trust()), operator.reveal());
+        return bearerClient(operator.reveal());
+    }
+
+    TestRestClient bearerClient(String credential) {
+        return new TestRestClient(port(), TlsContexts.context(trust()), credential);
     }
 
     /** Returns the number of requests that failed with an internal error, according to the metrics. */
@@ -224,18 +214,13 @@ final class TestManager implements AutoCloseable {
     /** Creates a sign-in link for the operator and returns its code. */
     String newSignInCode() {
         try {
-            return operatorClient()
-                    .send("POST", "/v1/sign-in/links")
-                    .json()
-                    .path("link")
-                    .asString()
-                    .replaceFirst(".*#code=", "");
+            TestResponse response = operatorClient().send("POST", "/v1/sign-in/links");
+            return response.json().path("link").asString().replaceFirst(".*#code=", "");
         } catch (IOException | InterruptedException e) {
             throw new IllegalStateException(e);
         }
     }
 
-    /** Returns a client that authenticates with the manager's own certificate. */
     TestRestClient managerClient() {
         return new TestRestClient(port(), managerTls, null);
     }
@@ -249,20 +234,19 @@ final class TestManager implements AutoCloseable {
     }
 
     private static Outcome submit(ReplicatedFabric fabric, Command command) {
-        Outcome outcome = fabric.submit(
-                        Actor.system("test"), new RequestId(UUID.randomUUID().toString()), command)
+        return fabric.submit(Actor.system("test"), TestCluster.newRequestId(), command)
                 .toCompletableFuture()
-                .join();
-        return outcome.orThrow();
+                .join()
+                .orThrow();
     }
 
-    /** Issues a token that is valid for an hour. */
     TokenIssuer.IssuedToken issueToken(Role role, int uses) {
+        return issueToken(CreateTokenRequest.of(role, Duration.ofHours(1), uses));
+    }
+
+    TokenIssuer.IssuedToken issueToken(CreateTokenRequest request) {
         return context.tokens()
-                .issue(
-                        Actor.system("test"),
-                        new RequestId(UUID.randomUUID().toString()),
-                        CreateTokenRequest.of(role, Duration.ofHours(1), uses))
+                .issue(Actor.system("test"), TestCluster.newRequestId(), request)
                 .toCompletableFuture()
                 .join();
     }
@@ -283,7 +267,7 @@ final class TestManager implements AutoCloseable {
 
     static JoinRequest joinRequest(String token, Role role, @Nullable String name, KeyPair tls) {
         return new JoinRequest(
-                new RequestId(UUID.randomUUID().toString()),
+                TestCluster.newRequestId(),
                 token,
                 role,
                 name == null ? null : new NodeName(name),
@@ -295,7 +279,6 @@ final class TestManager implements AutoCloseable {
                 Certificates.createCsr(tls));
     }
 
-    /** Joins a peer through the REST API. */
     JoinedNode join(String name) throws IOException, InterruptedException {
         return join(name, Role.PEER);
     }
@@ -304,13 +287,13 @@ final class TestManager implements AutoCloseable {
         return join(name, role, issueToken(role, 1).text());
     }
 
-    /** Joins a peer that awaits approval. */
     JoinedNode joinPending(String name) throws IOException, InterruptedException {
         TestResponse token = operatorClient().send("POST", "/v1/tokens", Map.of("role", "peer", "needsApproval", true));
+        assertStatus(201, token);
         return join(name, Role.PEER, token.json().path("token").asString());
     }
 
-    private JoinedNode join(@Nullable String name, Role role, String token) throws IOException, InterruptedException {
+    JoinedNode join(@Nullable String name, Role role, String token) throws IOException, InterruptedException {
         KeyPair keyPair = KeyPairs.generateP256();
         TestResponse response = anonymousClient().send("POST", "/v1/join", joinRequest(token, role, name, keyPair));
         if (response.status() != 200) {
@@ -326,7 +309,6 @@ final class TestManager implements AutoCloseable {
                 joinResponse.node().id(), joinResponse.node().name().text(), keyPair, tls, joinResponse);
     }
 
-    /** Returns a TLS context with the node's certificate and the given trust manager. */
     SSLContext tlsWithTrust(JoinedNode node, ClusterTrustManager trust) {
         return TlsContexts.context(
                 node.keyPair().getPrivate(),

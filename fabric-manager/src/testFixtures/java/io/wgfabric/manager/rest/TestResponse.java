@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.rest.routing.ProblemDetails;
 import java.net.http.HttpClient.Version;
@@ -13,8 +15,16 @@ record TestResponse(
         return Json.mapper().readTree(body);
     }
 
-    /** Returns the slug (last URN segment) of the problem type. */
+    /** Returns the last segment of the RFC 9457 problem type, such as {@code token-expired}. */
     String slug() {
         return json().path("type").asString("").replace(ProblemDetails.PREFIX, "");
+    }
+
+    static void assertStatus(int expected, TestResponse response) {
+        assertEquals(expected, response.status, response.body);
+    }
+
+    static void assertProblem(String expectedSlug, TestResponse response) {
+        assertEquals(expectedSlug, response.slug(), response.body);
     }
 }

@@ -42,11 +42,7 @@ final class TestRestClient {
                 request(path).method(method, BodyPublishers.ofString(text)).build());
     }
 
-    /**
-     * Sends a request with the given idempotency key and returns the response.
-     *
-     * @param body an object or JSON text, or null for no body
-     */
+    /** Sends a request with an idempotency key. The body is JSON text or an object to serialize. */
     TestResponse send(String method, String path, @Nullable Object body, String idempotencyKey)
             throws IOException, InterruptedException {
         String text = body instanceof String string ? string : Json.mapper().writeValueAsString(body);
@@ -56,24 +52,14 @@ final class TestRestClient {
                 .build());
     }
 
-    /**
-     * Requests a streaming endpoint and closes the stream immediately. Returns the error response if it was rejected,
-     * otherwise null.
-     */
+    /** Opens a stream and closes it at once. Returns the error response, or null if the stream was opened. */
     @Nullable TestResponse tryOpenStream(String path) throws IOException, InterruptedException {
         HttpResponse<InputStream> response = http.send(request(path).build(), BodyHandlers.ofInputStream());
         try (InputStream body = response.body()) {
             if (response.statusCode() == 200) {
                 return null;
             }
-            return new TestResponse(
-                    response.statusCode(),
-                    new String(body.readAllBytes(), StandardCharsets.UTF_8),
-                    response.headers().firstValue("content-type").orElse(""),
-                    response.headers().firstValue("retry-after").orElse(""),
-                    response.headers().firstValue("allow").orElse(""),
-                    false,
-                    response.version());
+            return toTestResponse(response, new String(body.readAllBytes(), StandardCharsets.UTF_8));
         }
     }
 
@@ -83,9 +69,13 @@ final class TestRestClient {
 
     private TestResponse execute(HttpRequest request) throws IOException, InterruptedException {
         HttpResponse<String> response = http.send(request, BodyHandlers.ofString());
+        return toTestResponse(response, response.body());
+    }
+
+    private static TestResponse toTestResponse(HttpResponse<?> response, String body) {
         return new TestResponse(
                 response.statusCode(),
-                response.body(),
+                body,
                 response.headers().firstValue("content-type").orElse(""),
                 response.headers().firstValue("retry-after").orElse(""),
                 response.headers().firstValue("allow").orElse(""),

@@ -20,10 +20,7 @@ public final class CapturedLog extends Handler implements AutoCloseable {
 
     private static final Logger ROOT = Logger.getLogger("");
 
-    /**
-     * The log levels used while capturing, which are more verbose than any that a manager can be set to. All other
-     * loggers use {@code INFO}. Jetty and the JDK HTTP client would log headers at finer levels.
-     */
+    /** The log levels used while capturing. Jetty and the JDK HTTP client would log headers below {@code INFO}. */
     private static final Map<Logger, Level> CAPTURE_LEVELS = Map.of(
             Logger.getLogger("io.wgfabric"), Level.ALL,
             Logger.getLogger("io.javalin"), Level.ALL,

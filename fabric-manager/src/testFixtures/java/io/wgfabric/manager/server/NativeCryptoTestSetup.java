@@ -3,10 +3,7 @@ package io.wgfabric.manager.server;
 import org.junit.platform.launcher.LauncherSession;
 import org.junit.platform.launcher.LauncherSessionListener;
 
-/**
- * Installs the native crypto provider, as {@code fabric server} does. It is a dependency of javalin-adapter, so the
- * tests of fabric-manager keep the JDK provider, like an application that embeds a manager.
- */
+/** Installs the native crypto provider before tests run, in the modules that have it on their class path. */
 public final class NativeCryptoTestSetup implements LauncherSessionListener {
     @Override
     public void launcherSessionOpened(LauncherSession session) {

@@ -41,8 +41,7 @@ public final class SecretScanner {
         String hex = HexFormat.of().formatHex(secret);
         variants.add(hex);
         variants.add(hex.toUpperCase(Locale.ROOT));
-        // The secret can start at any of three offsets in a Base64 group. Trim the characters that depend on adjacent
-        // bytes.
+        // A secret can start at three offsets in a Base64 group. Trim characters that depend on adjacent bytes.
         for (int shift = 0; shift < 3; shift++) {
             ByteArrayOutputStream shifted = new ByteArrayOutputStream();
             shifted.writeBytes(new byte[shift]);
@@ -59,7 +58,7 @@ public final class SecretScanner {
         register(name, secret.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Registers the raw private scalar, which every encoding of the key contains. */
+    /** Registers a private key as a secret to search for, by the raw scalar that all of its encodings contain. */
     void registerPrivateKey(String name, byte[] pkcs8) {
         byte[] scalar = pkcs8.length == ED25519_PKCS8_BYTES
                 ? pkcs8
@@ -67,7 +66,7 @@ public final class SecretScanner {
         register(name, scalar.length > 32 ? Arrays.copyOfRange(scalar, scalar.length - 32, scalar.length) : scalar);
     }
 
-    /** Registers a cluster secret, which is either a private key or a derivation secret. */
+    /** Registers a cluster's private key or PSK derivation secret as a secret to search for. */
     void registerClusterSecret(String name, byte[] secret) {
         if (secret.length == PSK_SECRET_BYTES) {
             register(name, secret);
@@ -76,7 +75,7 @@ public final class SecretScanner {
         }
     }
 
-    /** Registers the secret part of an operator credential. */
+    /** Registers the secret part of an operator credential as a secret to search for. */
     void registerCredential(String name, String credential) {
         register(name, Base64.getUrlDecoder().decode(credential.substring(credential.lastIndexOf('.') + 1)));
     }

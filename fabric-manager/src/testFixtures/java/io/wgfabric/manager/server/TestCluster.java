@@ -1,11 +1,19 @@
 package io.wgfabric.manager.server;
 
+import io.wgfabric.agent.JoinClient;
+import io.wgfabric.agent.NodeStore;
+import io.wgfabric.agent.client.ControlClient;
+import io.wgfabric.api.Command;
 import io.wgfabric.api.CreateTokenRequest;
+import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.security.Actor;
 import io.wgfabric.core.storage.IdentityStore;
+import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.manager.storage.PassphraseProvider;
+import io.wgfabric.manager.storage.SealingKeyFile;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -54,7 +62,6 @@ public final class TestCluster implements AutoCloseable {
         this.root = root;
     }
 
-    /** Returns a manager's data directory. */
     public Path dataDirectory(String name) {
         return root.resolve(name);
     }
@@ -87,7 +94,7 @@ public final class TestCluster implements AutoCloseable {
                 .withCertificateLifetime(Duration.ofHours(1));
     }
 
-    /** Returns settings with currently free ports. */
+    /** Returns manager settings whose ports are currently free. */
     public static ServerSettings settings(String name) {
         int port = freePort();
         return new ServerSettings(
@@ -124,7 +131,6 @@ public final class TestCluster implements AutoCloseable {
         return init(name, environment());
     }
 
-    /** Bootstraps a cluster whose first manager uses the given clock. */
     public ManagerServer init(String name, InstantSource clock) throws IOException {
         return init(name, environment(ReplicatedLogFactory::jgroups, clock));
     }
@@ -141,6 +147,32 @@ public final class TestCluster implements AutoCloseable {
         return track(ManagerServer.join(dataDirectory(name), settings(name), token, environment));
     }
 
+    /** Adds a manager to the cluster with a token from an existing manager. */
+    public ManagerServer joinManager(String name, ManagerServer tokenIssuer) throws IOException {
+        return join(name, issueToken(tokenIssuer, Role.MGMT, 1));
+    }
+
+    TestPeer joinPeer(String name, ManagerServer tokenIssuer) throws IOException {
+        return TestPeer.join(dataDirectory(name), issueToken(tokenIssuer, Role.PEER, 1));
+    }
+
+    /** Joins a cluster as a peer on loopback, without starting an agent. */
+    public static JoinResponse joinAsPeer(NodeStore store, String name, String token) throws IOException {
+        return JoinClient.join(
+                store,
+                new JoinClient.JoinOptions(
+                        token, Role.PEER, new NodeName(name), null, freePort(), freePort(), "127.0.0.1", null));
+    }
+
+    ControlClient operatorClient(String manager) throws IOException {
+        return ManagerApiClientFactory.forDataDirectory(dataDirectory(manager));
+    }
+
+    byte[] sealingKey(String manager) throws IOException {
+        return SealingKeyFile.open(dataDirectory(manager).resolve("sealing.key"), PassphraseProvider.NONE)
+                .sealingKey();
+    }
+
     ManagerServer run(String name) throws IOException {
         return run(name, environment());
     }
@@ -154,16 +186,25 @@ public final class TestCluster implements AutoCloseable {
         return server;
     }
 
-    /** Issues a join token, valid for one hour, on the given manager. */
     public static String issueToken(ManagerServer server, Role role, int uses) {
         return server.tokens()
-                .issue(
-                        Actor.system("test"),
-                        new RequestId(UUID.randomUUID().toString()),
-                        CreateTokenRequest.of(role, Duration.ofHours(1), uses))
+                .issue(Actor.system("test"), newRequestId(), CreateTokenRequest.of(role, Duration.ofHours(1), uses))
                 .toCompletableFuture()
                 .join()
                 .text();
+    }
+
+    /** Submits a command to a manager and throws if it is rejected. */
+    public static void submit(ManagerServer server, Command command) {
+        server.fabric()
+                .submit(Actor.system("test"), newRequestId(), command)
+                .toCompletableFuture()
+                .join()
+                .orThrow();
+    }
+
+    public static RequestId newRequestId() {
+        return new RequestId(UUID.randomUUID().toString());
     }
 
     @Override

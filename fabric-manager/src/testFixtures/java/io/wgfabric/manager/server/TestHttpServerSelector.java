@@ -15,7 +15,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /** Selects the HTTP server of test managers. */
 public final class TestHttpServerSelector {
-    /** The standalone server in the modules that depend on javalin-adapter, and the JDK's server in fabric-manager. */
+    /** The HTTP server of test managers: Javalin if it is on the class path, otherwise the JDK's server. */
     public static final ManagerHttpServer DEFAULT = select();
 
     private TestHttpServerSelector() {}

@@ -2,17 +2,15 @@ package io.wgfabric.manager.server;
 
 import static org.awaitility.Awaitility.await;
 
-import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.VerifiedNetmapStore;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.common.NodeId;
-import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Revision;
-import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.SecretCipher;
+import io.wgfabric.core.crypto.TrustBundle;
 import io.wgfabric.core.manager.ClusterKeyring;
 import io.wgfabric.core.netmap.Netmap;
 import io.wgfabric.core.netmap.NetmapVerifier;
@@ -44,24 +42,10 @@ final class TestPeer {
                 new NetmapVerifier(identity.cluster(), store.identityStore()::trustedCas, InstantSource.system()));
     }
 
-    /**
-     * Joins a cluster.
-     *
-     * @param directory the node's data directory, whose name becomes the node name
-     */
+    /** Joins a cluster as a peer that is named after its data directory. */
     static TestPeer join(Path directory, String token) throws IOException {
         NodeStore store = new NodeStore(directory);
-        JoinClient.join(
-                store,
-                new JoinClient.JoinOptions(
-                        token,
-                        Role.PEER,
-                        new NodeName(String.valueOf(directory.getFileName())),
-                        null,
-                        TestCluster.freePort(),
-                        TestCluster.freePort(),
-                        "127.0.0.1",
-                        null));
+        TestCluster.joinAsPeer(store, String.valueOf(directory.getFileName()), token);
         return new TestPeer(store);
     }
 
@@ -82,7 +66,19 @@ final class TestPeer {
         return guard.accept(signedNetmap);
     }
 
-    /** Fetches the signed netmap once. */
+    /** Fetches the latest netmap with retries, verifies it and stores it. */
+    Netmap syncNetmap() throws IOException {
+        return acceptNetmap(awaitNetmap());
+    }
+
+    TrustBundle trustBundle() throws IOException {
+        return store.identityStore().trustBundle();
+    }
+
+    int caGeneration() throws IOException {
+        return trustBundle().generationOf(store.identityStore().certificate());
+    }
+
     String fetchNetmap() throws IOException {
         return fetchNetmap(NodeClientFactory.of(store));
     }
@@ -92,7 +88,6 @@ final class TestPeer {
         return withRetry(NodeClientFactory.of(store));
     }
 
-    /** Fetches the signed netmap from the manager at the given address, with retries. */
     String awaitNetmap(String api) throws IOException {
         return withRetry(NodeClientFactory.of(store, List.of(api)));
     }
@@ -108,7 +103,6 @@ final class TestPeer {
         return withRetry(() -> client.call(method, path, body, responseType, requestId));
     }
 
-    /** Retries a call until a manager responds. */
     static <T> T withRetry(Callable<T> call) {
         return await().atMost(Duration.ofMinutes(2))
                 .ignoreExceptionsMatching(e -> e instanceof ControlException error && !error.isRejection())

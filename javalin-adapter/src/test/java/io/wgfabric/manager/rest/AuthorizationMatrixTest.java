@@ -27,10 +27,8 @@ class AuthorizationMatrixTest {
     private static final List<String> CALLER_KINDS =
             Arrays.stream(cells(TABLE.get(0)).split(" +")).skip(1).toList();
 
-    @SuppressWarnings("NullAway.Init")
     private static ApiCallerFixture callers;
 
-    @SuppressWarnings("NullAway.Init")
     private static OpenApiValidator openApi;
 
     @BeforeAll
@@ -49,7 +47,7 @@ class AuthorizationMatrixTest {
         return line.split("\\|", 2)[0];
     }
 
-    /** Returns the rows keyed by {@code METHOD PATH}. */
+    /** Returns the expected HTTP statuses of each API route, keyed by {@code METHOD PATH}. */
     private static Map<String, List<String>> rows() {
         Map<String, List<String>> rows = new LinkedHashMap<>();
         for (String line : TABLE.subList(1, TABLE.size())) {
@@ -78,10 +76,7 @@ class AuthorizationMatrixTest {
                 "rights.txt has rows for routes that do not exist");
     }
 
-    /**
-     * Every write route must state which privileges a caller can gain through it. For example, a manager join token
-     * could make an operator an admin.
-     */
+    /** Each write route must state what a caller can gain, as a manager join token could make an operator admin. */
     @Test
     void everyWriteRouteDocumentsPrivilegeEscalation() {
         for (String line : TABLE.subList(1, TABLE.size())) {
@@ -114,20 +109,15 @@ class AuthorizationMatrixTest {
             CallResult result = entry.getValue();
             String label = entry.getKey() + ": ";
             if (result.status() == 401 || result.status() == 403) {
-                assertEquals(
-                        expectedSlug(route, entry.getKey(), result.status()),
-                        result.response().slug(),
-                        label);
+                String slug = expectedSlug(route, entry.getKey(), result.status());
+                assertEquals(slug, result.response().slug(), label);
             }
             if (!result.response().equals(ApiCallerFixture.STREAM_OPENED)) {
                 assertEquals(List.of(), openApi.validate(route, result.response()), label);
             }
             anySucceeded |= result.status() < 300 && responses.has(String.valueOf(result.status()));
         }
-        assertEquals(
-                true,
-                anySucceeded,
-                "no caller received the documented success status; check that the sample request is valid");
+        assertTrue(anySucceeded, "no caller received the documented success status; check the sample request");
     }
 
     private static String expectedSlug(String route, String kind, int status) {

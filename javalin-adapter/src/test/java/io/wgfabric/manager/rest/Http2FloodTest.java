@@ -1,7 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.ByteArrayOutputStream;
@@ -13,16 +13,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/**
- * Floods a manager with HTTP/2 frames that are cheap to send but costly to process. Jetty rate-limits these frames and
- * closes the connection.
- */
+/** Tests that a manager closes connections that flood it with HTTP/2 frames. */
 class Http2FloodTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int MAX_ITERATIONS = 200_000;
     private static final byte[] EMPTY = {};
 
-    @SuppressWarnings("NullAway.Init")
     private static TestManager manager;
 
     @BeforeAll
@@ -35,11 +31,7 @@ class Http2FloodTest {
         manager.close();
     }
 
-    /**
-     * Floods the manager with frames and asserts that it closes the connection.
-     *
-     * @param frames supplies the frames for the i-th iteration
-     */
+    /** Sends the preamble, then the frames of each iteration, and asserts that the manager disconnects. */
     private static void assertConnectionClosed(byte[] preamble, IntFunction<byte[]> frames) throws Exception {
         try (RawSocketClient client = RawSocketClient.http2(manager, EMPTY)) {
             client.write(preamble);
@@ -62,7 +54,7 @@ class Http2FloodTest {
                     "server did not close the connection during the flood");
             await().atMost(TIMEOUT).until(reader::isDone);
         }
-        assertEquals(200, manager.anonymousClient().send("GET", "/readyz").status());
+        assertStatus(200, manager.anonymousClient().send("GET", "/readyz"));
     }
 
     @Test
@@ -81,11 +73,7 @@ class Http2FloodTest {
         assertConnectionClosed(EMPTY, i -> {
             ByteArrayOutputStream frames = new ByteArrayOutputStream();
             int stream = 2 * i + 1;
-            frames.writeBytes(RawSocketClient.frame(
-                    RawSocketClient.HEADERS,
-                    RawSocketClient.END_STREAM | RawSocketClient.END_HEADERS,
-                    stream,
-                    RawSocketClient.getHeaderBlock("/healthz")));
+            frames.writeBytes(RawSocketClient.getRequestFrame(stream, "/healthz"));
             frames.writeBytes(RawSocketClient.frame(RawSocketClient.RST_STREAM, 0, stream, new byte[] {0, 0, 0, 8}));
             return frames.toByteArray();
         });
@@ -94,12 +82,9 @@ class Http2FloodTest {
     /** Verifies that the manager closes a connection whose header block never ends (CVE-2024-27316). */
     @Test
     void closesConnectionOnContinuationFlood() throws Exception {
+        byte[] block = RawSocketClient.headerBlock("GET", "/healthz");
         assertConnectionClosed(
-                RawSocketClient.frame(
-                        RawSocketClient.HEADERS,
-                        RawSocketClient.END_STREAM,
-                        1,
-                        RawSocketClient.getHeaderBlock("/healthz")),
+                RawSocketClient.frame(RawSocketClient.HEADERS, RawSocketClient.END_STREAM, 1, block),
                 i -> RawSocketClient.frame(RawSocketClient.CONTINUATION, 0, 1, new byte[1_024]));
     }
 }

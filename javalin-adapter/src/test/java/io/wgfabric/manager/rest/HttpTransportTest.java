@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertProblem;
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -18,7 +20,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 class HttpTransportTest {
-    @SuppressWarnings("NullAway.Init")
     private static TestManager manager;
 
     @BeforeAll
@@ -43,7 +44,7 @@ class HttpTransportTest {
         TestResponse response = manager.anonymousClient().getWithVersion(Version.HTTP_1_1, "/healthz");
 
         assertEquals(Version.HTTP_1_1, response.version());
-        assertEquals(200, response.status());
+        assertStatus(200, response);
     }
 
     @Test
@@ -77,8 +78,8 @@ class HttpTransportTest {
             SSLContext foreignTls = other.tlsWithTrust(foreignNode, manager.trust());
             TestResponse response = new TestRestClient(manager.port(), foreignTls, null).send("GET", "/v1/netmap");
 
-            assertEquals(401, response.status());
-            assertEquals("unauthenticated", response.slug());
+            assertStatus(401, response);
+            assertProblem("unauthenticated", response);
         }
     }
 
@@ -86,33 +87,29 @@ class HttpTransportTest {
     void errorsUseProblemDetailsFormat() throws Exception {
         TestResponse response = manager.anonymousClient().send("GET", "/v1/nothing");
 
-        assertEquals(404, response.status());
+        assertStatus(404, response);
         assertEquals("application/problem+json", response.type());
-        assertEquals("not-found", response.slug());
+        assertProblem("not-found", response);
         assertEquals(404, response.json().path("status").asInt());
         assertFalse(response.json().path("detail").asString().isEmpty());
     }
 
     @Test
     void rejectsUnsupportedMethod() throws Exception {
-        assertEquals(
-                "method-not-allowed",
-                manager.operatorClient().send("PUT", "/v1/tokens").slug());
+        assertProblem("method-not-allowed", manager.operatorClient().send("PUT", "/v1/tokens"));
     }
 
     @Test
     void rejectsOversizedBody() throws Exception {
         String large = "\"" + "x".repeat(RestService.MAX_BODY_BYTES) + "\"";
 
-        assertEquals(
-                "too-large",
-                manager.anonymousClient().send("POST", "/v1/join", large).slug());
+        assertProblem("too-large", manager.anonymousClient().send("POST", "/v1/join", large));
     }
 
     @Test
     void healthAndReadinessNeedNoCredential() throws Exception {
-        assertEquals(200, manager.anonymousClient().send("GET", "/healthz").status());
-        assertEquals(200, manager.anonymousClient().send("GET", "/readyz").status());
+        assertStatus(200, manager.anonymousClient().send("GET", "/healthz"));
+        assertStatus(200, manager.anonymousClient().send("GET", "/readyz"));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -23,7 +24,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks that the HTTP server itself responds to malformed requests with problem documents. */
 class MalformedHttpTest {
-    @SuppressWarnings("NullAway.Init")
     private static TestManager manager;
 
     @BeforeAll
@@ -121,7 +121,7 @@ class MalformedHttpTest {
                 slowClients.add(socket);
                 write(socket, "POST /v1/join HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{");
             }
-            assertEquals(200, manager.anonymousClient().send("GET", "/readyz").status());
+            assertStatus(200, manager.anonymousClient().send("GET", "/readyz"));
             assertProblem(408, "too-slow", readAll(slowClients.get(0)));
         } finally {
             for (SSLSocket socket : slowClients) {

@@ -1,5 +1,6 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
@@ -25,19 +27,20 @@ class ManagerMetricsTest {
     /** Scrapes the metrics after a successful and a failed request, so that the per-request series exist. */
     static String scrape(TestManager manager) throws Exception {
         TestRestClient operator = manager.operatorClient();
-        assertEquals(200, operator.send("GET", "/v1/status").status());
-        assertEquals(404, operator.send("GET", "/v1/nodes/nobody").status());
+        assertStatus(200, operator.send("GET", "/v1/status"));
+        assertStatus(404, operator.send("GET", "/v1/nodes/nobody"));
         TestResponse response = operator.send("GET", "/metrics");
-        assertEquals(200, response.status());
+        assertStatus(200, response);
         return response.body();
     }
 
     private static Set<String> metricNames(String text) {
-        return METRIC_NAME
-                .matcher(text)
-                .results()
-                .map(match -> match.group())
-                .collect(Collectors.toCollection(TreeSet::new));
+        return findAll(METRIC_NAME, 0, text);
+    }
+
+    private static Set<String> findAll(Pattern pattern, int group, String text) {
+        Stream<String> matches = pattern.matcher(text).results().map(match -> match.group(group));
+        return matches.collect(Collectors.toCollection(TreeSet::new));
     }
 
     @Test
@@ -90,16 +93,8 @@ class ManagerMetricsTest {
                 .filter(line -> line.startsWith("#"))
                 .map(ManagerMetricsTest::anchor)
                 .collect(Collectors.toSet());
-        Set<String> rules = Pattern.compile("- alert: (\\w+)")
-                .matcher(alerts)
-                .results()
-                .map(match -> match.group(1))
-                .collect(Collectors.toCollection(TreeSet::new));
-        Set<String> links = RUNBOOK_LINK
-                .matcher(alerts)
-                .results()
-                .map(match -> match.group(1))
-                .collect(Collectors.toSet());
+        Set<String> rules = findAll(Pattern.compile("- alert: (\\w+)"), 1, alerts);
+        Set<String> links = findAll(RUNBOOK_LINK, 1, alerts);
         assertEquals(
                 rules.size(), RUNBOOK_LINK.matcher(alerts).results().count(), "every alert must have a runbook link");
         assertTrue(headings.containsAll(links), () -> "runbook headings not found: " + difference(links, headings));

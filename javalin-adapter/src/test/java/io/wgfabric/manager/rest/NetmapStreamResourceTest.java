@@ -1,5 +1,7 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertProblem;
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -18,7 +20,6 @@ import io.wgfabric.api.net.Prefix;
 import io.wgfabric.api.node.NodeEndpoints;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.netmap.Netmap;
-import io.wgfabric.core.netmap.NetmapVerifier;
 import io.wgfabric.core.netmap.PublishedNetmap;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.VerifiedNetmap;
@@ -85,10 +86,10 @@ class NetmapStreamResourceTest {
                 if (message.has("netmap")) {
                     List<String> deltaList = new ArrayList<>();
                     message.path("deltas").forEach(delta -> deltaList.add(delta.asString()));
-                    current = verifier()
+                    current = manager.netmapVerifier()
                             .verify(new SignedNetmap(message.path("netmap").asString(), deltaList), 1);
                 } else if (message.has("delta")) {
-                    current = verifier().applyDelta(Objects.requireNonNull(current), line, 1);
+                    current = manager.netmapVerifier().applyDelta(Objects.requireNonNull(current), line, 1);
                     deltas++;
                 }
                 return message;
@@ -101,12 +102,10 @@ class NetmapStreamResourceTest {
             return reader.readLine() == null;
         }
 
-        /** Returns the payload of the next stream message of the given kind. */
         JsonNode next(String kind) {
             return nextMessage(kind).path(kind);
         }
 
-        /** Returns the next stream message of the given kind, skipping all others. */
         JsonNode nextMessage(String kind) {
             while (true) {
                 JsonNode line = next();
@@ -131,21 +130,16 @@ class NetmapStreamResourceTest {
         }
     }
 
-    private NetmapVerifier verifier() {
-        return new NetmapVerifier(
-                manager.context.keyring().cluster(), manager.context.keyring()::trustBundle, manager.clock);
-    }
-
     /** Returns the query string that resumes a node's netmap stream from the version received on joining. */
     private String resumeQuery(TestManager.JoinedNode node) {
-        VerifiedNetmap verified =
-                verifier().verify(Objects.requireNonNull(node.joinResponse().signedNetmap()), 1);
+        VerifiedNetmap verified = manager.netmapVerifier()
+                .verify(Objects.requireNonNull(node.joinResponse().signedNetmap()), 1);
         return "?epoch=" + verified.stateVersion().epoch() + "&revision="
                 + verified.stateVersion().revision() + "&signer=" + verified.signer();
     }
 
     private long revision() {
-        return manager.context.fabric().view().revision().number();
+        return manager.view().revision().number();
     }
 
     private int streamCount() throws Exception {
@@ -172,27 +166,15 @@ class NetmapStreamResourceTest {
     void spokeDoesNotSeeOtherSpokes() throws Exception {
         TestManager.JoinedNode spoke = manager.join("spoke");
         TestManager.JoinedNode other = manager.join("other");
-        assertEquals(
-                200,
-                manager.operatorClient()
-                        .send("PUT", "/v1/mesh", Map.of("topology", "hub"))
-                        .status());
+        assertStatus(200, manager.operatorClient().send("PUT", "/v1/mesh", Map.of("topology", "hub")));
         try (WatchReader watch = new WatchReader(manager.clientFor(spoke))) {
             Netmap first = watch.nextNetmap();
             assertTrue(first.member(spoke.id()).isPresent());
             assertTrue(first.member(other.id()).isEmpty());
 
-            assertEquals(
-                    200,
-                    manager.operatorClient()
-                            .send("POST", "/v1/nodes/other/rotate", Map.of())
-                            .status());
+            assertStatus(200, manager.operatorClient().send("POST", "/v1/nodes/other/rotate", Map.of()));
             manager.join("late");
-            assertEquals(
-                    200,
-                    manager.operatorClient()
-                            .send("POST", "/v1/nodes/spoke/rotate", Map.of())
-                            .status());
+            assertStatus(200, manager.operatorClient().send("POST", "/v1/nodes/spoke/rotate", Map.of()));
 
             Netmap next = watch.nextNetmap();
             assertEquals(1, watch.deltas);
@@ -207,8 +189,8 @@ class NetmapStreamResourceTest {
         manager.join("other");
         manager.join("third");
         try (WatchReader watch = new WatchReader(manager.clientFor(peer), resumeQuery(peer))) {
-            watch.current =
-                    verifier().verify(Objects.requireNonNull(peer.joinResponse().signedNetmap()), 1);
+            watch.current = manager.netmapVerifier()
+                    .verify(Objects.requireNonNull(peer.joinResponse().signedNetmap()), 1);
 
             Netmap netmap = watch.nextNetmap();
             while (netmap.members().size() < 4) {
@@ -216,21 +198,16 @@ class NetmapStreamResourceTest {
             }
 
             assertTrue(watch.deltas > 0, "updates should arrive as deltas");
-            assertTrue(netmap.contentEquals(
-                    Netmap.of(manager.context.fabric().view()).orElseThrow()));
+            assertTrue(netmap.contentEquals(Netmap.of(manager.view()).orElseThrow()));
         }
     }
 
-    /**
-     * Verifies that a manager can send netmap deltas relative to the version that it had at startup. When all managers
-     * restart together, all nodes reconnect at once, and sending each a full netmap would overload the managers.
-     */
+    /** When all managers restart together, sending a full netmap to every reconnecting node would overload them. */
     @Test
     void deltasAreAvailableFromStartupVersion() {
-        StateVersion version = manager.context.fabric().view().stateVersion();
+        StateVersion version = manager.view().stateVersion();
         addPeers(1);
-        PublishedNetmap latest =
-                manager.context.netmaps().at(manager.context.fabric().view()).orElseThrow();
+        PublishedNetmap latest = manager.context.netmaps().at(manager.view()).orElseThrow();
         assertEquals(1, latest.deltasSince(version).size());
     }
 
@@ -245,8 +222,7 @@ class NetmapStreamResourceTest {
     @Test
     void clientWithoutSignerReceivesFullNetmapAtItsRevision() throws Exception {
         TestManager.JoinedNode peer = manager.join("watching");
-        // Advance the revision without changing the netmap, so that the signed netmap is older than the revision that
-        // the node reports.
+        // Advance the revision without changing the netmap, so that the node is ahead of the signed netmap.
         manager.issueToken(Role.PEER, 1);
         long seen = revision();
         try (WatchReader watch = new WatchReader(manager.clientFor(peer), "?epoch=1&revision=" + seen)) {
@@ -282,7 +258,6 @@ class NetmapStreamResourceTest {
         }
     }
 
-    /** Verifies that a netmap update is signed once and sent as one short message, however many streams are open. */
     @Test
     @Tag("integration")
     void updateIsSignedOnceForAllStreams() throws Exception {
@@ -306,13 +281,8 @@ class NetmapStreamResourceTest {
             long bytes = watches.get(0).bytes;
             updatePort(peer.id(), 7);
             for (WatchReader watch : watches) {
-                assertEquals(
-                        10_007,
-                        watch.nextNetmap()
-                                .member(peer.id())
-                                .orElseThrow()
-                                .endpoints()
-                                .mainPort());
+                Netmap.Member member = watch.nextNetmap().member(peer.id()).orElseThrow();
+                assertEquals(10_007, member.endpoints().mainPort());
             }
             assertEquals(1, manager.context.keyring().signer().signatureCount() - before);
             assertTrue(
@@ -325,10 +295,7 @@ class NetmapStreamResourceTest {
         }
     }
 
-    /**
-     * Verifies that a node's oldest netmap stream is closed when the node opens too many. One node must not be able to
-     * use up all of a manager's streams.
-     */
+    /** One node must not be able to use up all of a manager's netmap streams. */
     @Test
     void evictsOldestStreamAtPerNodeLimit() throws Exception {
         TestRestClient client = manager.clientFor(manager.join("greedy"));
@@ -358,9 +325,7 @@ class NetmapStreamResourceTest {
         try (WatchReader watch = new WatchReader(manager.clientFor(peer))) {
             watch.nextNetmap();
 
-            assertEquals(
-                    manager.context.fabric().view().revision().number(),
-                    watch.next("ping").asLong());
+            assertEquals(manager.view().revision().number(), watch.next("ping").asLong());
         }
     }
 
@@ -415,9 +380,9 @@ class NetmapStreamResourceTest {
             assertTrue(watch.isEnded());
         }
         TestResponse response = manager.clientFor(peer).send("GET", "/v1/netmap");
-        assertEquals(403, response.status());
+        assertStatus(403, response);
         assertEquals(revision(), response.json().path("revision").asLong());
-        assertEquals("node-quarantined", response.slug());
+        assertProblem("node-quarantined", response);
     }
 
     @Test
@@ -433,7 +398,7 @@ class NetmapStreamResourceTest {
             assertTrue(watch.isEnded());
         }
         TestResponse response = manager.clientFor(peer).send("GET", "/v1/netmap");
-        assertEquals("node-removed", response.slug());
+        assertProblem("node-removed", response);
         assertTrue(response.body().contains(": removed: "), response::body);
         assertEquals(revision(), response.json().path("revision").asLong());
     }
@@ -475,8 +440,8 @@ class NetmapStreamResourceTest {
 
     private static void assertUnavailable(TestRestClient client) throws Exception {
         TestResponse rejected = client.send("GET", "/v1/watch");
-        assertEquals(503, rejected.status());
-        assertEquals("unavailable", rejected.slug());
+        assertStatus(503, rejected);
+        assertProblem("unavailable", rejected);
         assertEquals("1", rejected.retryAfter());
     }
 
@@ -556,7 +521,7 @@ class NetmapStreamResourceTest {
         try (InputStream unread = client.openStream("/v1/watch")) {
             assertTrue(unread.read() >= 0);
             updateUntilDropped(slow);
-            assertEquals(200, client.send("GET", "/v1/netmap").status());
+            assertStatus(200, client.send("GET", "/v1/netmap"));
         } finally {
             System.clearProperty(window);
         }

@@ -6,14 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.agent.Agent;
-import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.wireguard.ActualInterface;
 import io.wgfabric.agent.wireguard.ActualNetwork;
 import io.wgfabric.agent.wireguard.NetworkChange;
 import io.wgfabric.agent.wireguard.WireGuardBackend;
-import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.Role;
+import io.wgfabric.manager.server.ClusterTestBase;
 import io.wgfabric.manager.server.TestCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -26,19 +25,11 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks manager metrics, agent metrics and alert rules with {@code promtool}. Requires the Debian package
- * {@code prometheus}.
- */
+/** Checks metrics and alert rules with {@code promtool}, from the Debian package {@code prometheus}. */
 @Timeout(120)
 @Tag("interop")
-class PromtoolTest {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
-
+class PromtoolTest extends ClusterTestBase {
     private static void promtool(Path input, String... arguments) throws IOException, InterruptedException {
         Path outputFile = Files.createDirectories(Path.of("target", "promtool")).resolve(arguments[1] + ".txt");
         List<String> command = new ArrayList<>(List.of(arguments));
@@ -88,30 +79,18 @@ class PromtoolTest {
     @Test
     void agentMetricsPassLint() throws Exception {
         Path metricsFile = root.resolve("fabric.prom");
-        try (TestCluster cluster = new TestCluster(root)) {
-            String token = TestCluster.issueToken(cluster.init("m1"), Role.PEER, 1);
-            NodeStore store = new NodeStore(root.resolve("web-1"));
-            JoinClient.join(
-                    store,
-                    new JoinClient.JoinOptions(
-                            token,
-                            Role.PEER,
-                            new NodeName("web-1"),
-                            null,
-                            TestCluster.freePort(),
-                            TestCluster.freePort(),
-                            "127.0.0.1",
-                            null));
-            try (Agent agent = Agent.start(store, List.of(), new EmptyBackend())) {
-                agent.exportMetrics(metricsFile);
-                // This metric appears last, once a manager has received a heartbeat from the node.
-                await().atMost(Duration.ofSeconds(60))
-                        .until(() -> Files.exists(metricsFile)
-                                && Files.readString(metricsFile).contains("fabric_agent_last_contact"));
-                promtool(metricsFile, "check", "metrics");
-            }
-            assertFalse(Files.exists(metricsFile), "agent should delete its metrics file when it stops");
+        String token = TestCluster.issueToken(cluster.init("m1"), Role.PEER, 1);
+        NodeStore store = new NodeStore(root.resolve("web-1"));
+        TestCluster.joinAsPeer(store, "web-1", token);
+        try (Agent agent = Agent.start(store, List.of(), new EmptyBackend())) {
+            agent.exportMetrics(metricsFile);
+            // This metric appears last, once a manager has received a heartbeat from the node.
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> Files.exists(metricsFile)
+                            && Files.readString(metricsFile).contains("fabric_agent_last_contact"));
+            promtool(metricsFile, "check", "metrics");
         }
+        assertFalse(Files.exists(metricsFile), "agent should delete its metrics file when it stops");
     }
 
     @Test

@@ -41,7 +41,6 @@ final class RawSocketClient implements AutoCloseable {
         this.tls = tls;
     }
 
-    /** Opens a TCP connection without TLS. */
     static RawSocketClient tcp(TestManager manager) throws IOException {
         Socket socket = new Socket();
         // Use a small buffer so that unread responses fill it quickly.
@@ -51,16 +50,10 @@ final class RawSocketClient implements AutoCloseable {
         return new RawSocketClient(socket, null);
     }
 
-    /** Connects and performs the TLS handshake. */
     static RawSocketClient tls(TestManager manager, String protocol) throws IOException, GeneralSecurityException {
         return tls(manager, context(manager), protocol);
     }
 
-    /**
-     * Connects and performs the TLS handshake with the given client identity.
-     *
-     * @param identity the TLS context with the client certificate and trust manager
-     */
     static RawSocketClient tls(TestManager manager, SSLContext identity, String protocol) throws IOException {
         RawSocketClient tcp = tcp(manager);
         SSLSocket socket =
@@ -86,7 +79,6 @@ final class RawSocketClient implements AutoCloseable {
         return context;
     }
 
-    /** Returns a TLS ClientHello message. */
     static byte[] clientHello(TestManager manager) throws IOException, GeneralSecurityException {
         SSLEngine engine = context(manager).createSSLEngine();
         engine.setUseClientMode(true);
@@ -107,8 +99,8 @@ final class RawSocketClient implements AutoCloseable {
                 .array();
     }
 
-    static byte[] getHeaderBlock(String path) {
-        return headerBlock("GET", path);
+    static byte[] getRequestFrame(int stream, String path) {
+        return frame(HEADERS, END_STREAM | END_HEADERS, stream, headerBlock("GET", path));
     }
 
     /** Encodes a request header block using the HPACK static table and literals (RFC 7541). */
@@ -137,7 +129,6 @@ final class RawSocketClient implements AutoCloseable {
         write(text.getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** Reads one byte of the response, or returns -1 at the end of the stream. */
     int read() throws IOException {
         Socket socket = tls == null ? raw : tls;
         return socket.getInputStream().read();

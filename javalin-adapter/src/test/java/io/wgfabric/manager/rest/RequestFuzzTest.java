@@ -1,5 +1,6 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class RequestFuzzTest {
     private static final int REQUESTS = Integer.getInteger("fuzz.requests", 1_000);
 
-    /** Number of requests after which the manager is replaced, because accepted requests use up its resources. */
+    /** The number of requests after which the test starts a new manager, as accepted requests use up resources. */
     private static final int REQUESTS_PER_MANAGER = 1_000;
 
     private static final List<String> PARAMETER_VALUES = List.of(
@@ -96,25 +97,20 @@ class RequestFuzzTest {
                     forOperators && route.contains("/v1/nodes/{id}") ? ApiCallerFixture.newNode(manager) : peer.id();
             FuzzedRequest request =
                     fuzzedRequest(random, manager, openApi, route, node, forOperators ? operator : peerClient);
-            FabricView before = manager.context.fabric().view();
+            FabricView before = manager.view();
             TestResponse response = request.send();
             String description =
                     "-Dfuzz.request=" + seed + ": " + request + ": " + response.status() + " " + response.body();
             statuses.merge(response.status(), 1, Integer::sum);
             assertTrue(response.status() < 500, description);
             if (response.status() >= 400) {
-                assertUnchanged(before, manager.context.fabric().view(), description);
+                assertUnchanged(before, manager.view(), description);
             }
         }
-        assertEquals(200, manager.anonymousClient().send("GET", "/healthz").status());
+        assertStatus(200, manager.anonymousClient().send("GET", "/healthz"));
         assertEquals("0.0", manager.internalErrorCount());
     }
 
-    /**
-     * Builds a randomly corrupted request for a route.
-     *
-     * @param client a client that is allowed to use the route
-     */
     private static FuzzedRequest fuzzedRequest(
             Random random,
             TestManager manager,
@@ -140,10 +136,7 @@ class RequestFuzzTest {
         return new FuzzedRequest(client, method, String.join("", parts), body);
     }
 
-    /**
-     * Asserts that the cluster state is unchanged, except where rejected requests are recorded. Those places are the
-     * audit log and the request table.
-     */
+    /** Asserts that the cluster state is unchanged, except for the records of rejected requests. */
     private static void assertUnchanged(FabricView before, FabricView after, String description) {
         assertEquals(List.copyOf(before.nodes()), List.copyOf(after.nodes()), description);
         assertEquals(List.copyOf(before.tokens()), List.copyOf(after.tokens()), description);

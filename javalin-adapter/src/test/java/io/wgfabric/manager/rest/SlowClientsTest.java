@@ -1,5 +1,6 @@
 package io.wgfabric.manager.rest;
 
+import static io.wgfabric.manager.rest.TestResponse.assertStatus;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,21 +26,17 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the defenses against slow clients that hold connections open (Slowloris attacks). All but the silent clients
- * trickle data, so an idle timeout alone would not disconnect them.
- */
+/** Tests the defenses against slow clients that hold connections open (Slowloris attacks). */
 class SlowClientsTest {
     private static final int CLIENTS_PER_KIND = 20;
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    /** The test's short timeout, which is half the idle timeout of an authenticated connection. */
+    /** Half the idle timeout of an authenticated connection. */
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(15);
 
     /** The maximum number of connections per authenticated client in {@link #smallLimits}. */
     private static final int MAX_PER_MEMBER = 3;
 
-    /** The default limits with shorter timeouts. */
     private static final ConnectionLimits LIMITS = new ConnectionLimits(
             Duration.ofSeconds(8),
             ConnectionLimits.DEFAULT.unauthenticatedIdle(),
@@ -57,7 +54,6 @@ class SlowClientsTest {
     /** A SETTINGS_INITIAL_WINDOW_SIZE of 0, which prevents the server from sending any response body. */
     private static final byte[] ZERO_WINDOW = {0, 4, 0, 0, 0, 0};
 
-    @SuppressWarnings("NullAway.Init")
     private static TestManager manager;
 
     @BeforeAll
@@ -123,33 +119,26 @@ class SlowClientsTest {
         SLOW_HEADERS {
             @Override
             SlowClient open() throws Exception {
-                RawSocketClient client = RawSocketClient.tls(manager, "http/1.1");
-                client.write("GET /healthz HTTP/1.1\r\nHost: a\r\nX: ");
-                return new SlowClient(this, client, () -> client.write("x"));
+                return trickling("GET /healthz HTTP/1.1\r\nHost: a\r\nX: ", "x");
             }
         },
         SLOW_SECOND_REQUEST_HEADERS {
             @Override
             SlowClient open() throws Exception {
-                RawSocketClient client = RawSocketClient.tls(manager, "http/1.1");
-                client.write("GET /healthz HTTP/1.1\r\nHost: a\r\n\r\nGET /healthz HTTP/1.1\r\nHost: a\r\nX: ");
-                return new SlowClient(this, client, () -> client.write("x"));
+                return trickling(
+                        "GET /healthz HTTP/1.1\r\nHost: a\r\n\r\nGET /healthz HTTP/1.1\r\nHost: a\r\nX: ", "x");
             }
         },
         SLOW_BODY {
             @Override
             SlowClient open() throws Exception {
-                RawSocketClient client = RawSocketClient.tls(manager, "http/1.1");
-                client.write("POST /v1/join HTTP/1.1\r\nHost: a\r\nContent-Length: 1000\r\n\r\n{");
-                return new SlowClient(this, client, () -> client.write(" "));
+                return trickling("POST /v1/join HTTP/1.1\r\nHost: a\r\nContent-Length: 1000\r\n\r\n{", " ");
             }
         },
         UNREAD_RESPONSES {
             @Override
             SlowClient open() throws Exception {
-                RawSocketClient client = RawSocketClient.tls(manager, "http/1.1");
-                client.write("GET /openapi.json HTTP/1.1\r\nHost: a\r\n\r\n".repeat(100));
-                return new SlowClient(this, client, () -> client.write("\r\n"));
+                return trickling("GET /openapi.json HTTP/1.1\r\nHost: a\r\n\r\n".repeat(100), "\r\n");
             }
         },
         PINGS_ONLY {
@@ -164,11 +153,7 @@ class SlowClientsTest {
             SlowClient open() throws Exception {
                 RawSocketClient client = RawSocketClient.http2(manager, ZERO_WINDOW);
                 for (int stream = 1; stream < 20; stream += 2) {
-                    client.write(RawSocketClient.frame(
-                            RawSocketClient.HEADERS,
-                            RawSocketClient.END_STREAM | RawSocketClient.END_HEADERS,
-                            stream,
-                            RawSocketClient.getHeaderBlock("/openapi.json")));
+                    client.write(RawSocketClient.getRequestFrame(stream, "/openapi.json"));
                 }
                 return new SlowClient(this, client, () -> ping(client));
             }
@@ -178,6 +163,12 @@ class SlowClientsTest {
 
         SlowClient silent(RawSocketClient client) {
             return new SlowClient(this, client, () -> requireOpen(client));
+        }
+
+        SlowClient trickling(String start, String repeated) throws Exception {
+            RawSocketClient client = RawSocketClient.tls(manager, "http/1.1");
+            client.write(start);
+            return new SlowClient(this, client, () -> client.write(repeated));
         }
 
         static void requireOpen(RawSocketClient client) throws IOException {
@@ -195,8 +186,7 @@ class SlowClientsTest {
     @Tag("integration")
     void slowClientsAreDisconnectedWithoutBlockingOthers() throws Exception {
         TestManager.JoinedNode node = manager.join("watching");
-        // Use a credential: an unauthenticated connection is closed after its response, which could race with the next
-        // request.
+        // Authenticate: the server closes an unauthenticated connection, which could race with the next request.
         TestRestClient normal = manager.operatorClient();
         try (BufferedReader watch = new BufferedReader(
                 new InputStreamReader(manager.clientFor(node).openStream("/v1/watch"), StandardCharsets.UTF_8))) {
@@ -206,7 +196,7 @@ class SlowClientsTest {
                 open(slow);
                 List<SlowClient> open = new ArrayList<>(slow);
                 await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(200)).until(() -> {
-                    assertEquals(200, normal.send("GET", "/readyz").status());
+                    assertStatus(200, normal.send("GET", "/readyz"));
                     assertEquals(List.of(), threadsBlockedOnClient());
                     open.removeIf(client -> !client.isOpen());
                     return open.isEmpty();
@@ -225,7 +215,6 @@ class SlowClientsTest {
         await().atMost(TIMEOUT).until(() -> unauthenticatedConnections(manager.operatorClient()) == 0);
     }
 
-    /** Returns the number of unauthenticated connections according to the server's metrics. */
     private static int unauthenticatedConnections(TestRestClient operator) throws Exception {
         String name = "fabric_connections_unauthenticated ";
         return operator.send("GET", "/metrics")
@@ -237,10 +226,7 @@ class SlowClientsTest {
                 .orElseThrow();
     }
 
-    /**
-     * Returns the server threads that are blocked on a client. The pool is small, so each one reduces capacity for
-     * other clients.
-     */
+    /** Returns the names and stacks of the HTTP server's threads that are blocked on a client. */
     private static List<String> threadsBlockedOnClient() {
         List<String> waiting = new ArrayList<>();
         Thread.getAllStackTraces().forEach((thread, stack) -> {
@@ -253,11 +239,7 @@ class SlowClientsTest {
         return waiting;
     }
 
-    /**
-     * Returns connection limits that are low enough for a test to reach.
-     *
-     * @param bodies the number of concurrent bodies of unknown length allowed per source
-     */
+    /** Returns low connection limits that allow each source address the given number of concurrent uploads. */
     private static ConnectionLimits smallLimits(int maxUnauthenticated, int bodies) {
         Duration longTimeout = Duration.ofMinutes(5);
         int kib = RestService.MAX_BODY_BYTES / 1024 + 1;
@@ -279,7 +261,7 @@ class SlowClientsTest {
         int limit = 3;
         try (TestManager limited = TestManager.start(RestServer.frontend(smallLimits(100, limit)))) {
             TestRestClient normal = limited.operatorClient();
-            assertEquals(200, normal.send("GET", "/readyz").status());
+            assertStatus(200, normal.send("GET", "/readyz"));
             RawSocketClient slow = RawSocketClient.http2(limited, NO_SETTINGS);
             byte[] post = RawSocketClient.headerBlock("POST", "/v1/join");
             for (int stream = 1; stream < 2 * limit; stream += 2) {
@@ -290,7 +272,7 @@ class SlowClientsTest {
             await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(IOException.class)
                     .until(() -> normal.send("POST", "/v1/tokens", "{}").status() == 503);
-            assertEquals(200, normal.send("GET", "/readyz").status());
+            assertStatus(200, normal.send("GET", "/readyz"));
             slow.close();
             await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(IOException.class)
@@ -298,17 +280,14 @@ class SlowClientsTest {
         }
     }
 
-    /**
-     * Verifies that the oldest unauthenticated connection is closed when the limit is reached. A client that occupies
-     * all connection slots must not lock out later clients, even those at the same address.
-     */
+    /** A client that opens the maximum number of connections must not lock out others, even at the same address. */
     @Test
     void evictsOldestUnauthenticatedConnectionAtLimit() throws Exception {
         int limit = 3;
         try (TestManager limited = TestManager.start(RestServer.frontend(smallLimits(limit, 100)))) {
             // This client is authenticated, so it does not count toward the limit.
             TestRestClient authenticated = limited.operatorClient();
-            assertEquals(200, authenticated.send("GET", "/healthz").status());
+            assertStatus(200, authenticated.send("GET", "/healthz"));
             List<RawSocketClient> silent = new ArrayList<>();
             // Connect sequentially, because the server may accept concurrent connections in any order.
             for (int i = 1; i <= limit; i++) {
@@ -317,19 +296,18 @@ class SlowClientsTest {
                 await().atMost(TIMEOUT).until(() -> unauthenticatedConnections(authenticated) == expected);
             }
 
-            assertEquals(200, limited.anonymousClient().send("GET", "/healthz").status());
+            assertStatus(200, limited.anonymousClient().send("GET", "/healthz"));
 
             await().atMost(TIMEOUT).until(() -> !silent.get(0).isOpen(100));
             assertTrue(silent.get(limit - 1).isOpen(1));
             assertEquals(limit, unauthenticatedConnections(authenticated));
-            assertEquals(200, authenticated.send("GET", "/healthz").status());
+            assertStatus(200, authenticated.send("GET", "/healthz"));
             for (RawSocketClient client : silent) {
                 client.close();
             }
         }
     }
 
-    /** Verifies that a node's oldest connection is closed when the node exceeds its connection limit. */
     @Test
     void evictsOldestConnectionOfMemberAtLimit() throws Exception {
         try (TestManager limited = TestManager.start(RestServer.frontend(smallLimits(100, 100)))) {
@@ -338,8 +316,7 @@ class SlowClientsTest {
             List<RawSocketClient> connections = new ArrayList<>();
             for (int i = 0; i <= MAX_PER_MEMBER; i++) {
                 connections.add(RawSocketClient.tls(limited, member, "http/1.1"));
-                // In TLS 1.3 the client finishes first, so wait to keep the server from completing handshakes out of
-                // order.
+                // In TLS 1.3 the client finishes first, so wait to keep the server's handshakes in order.
                 await().atMost(TIMEOUT).until(() -> unauthenticatedConnections(operator) == 0);
             }
 
@@ -351,21 +328,17 @@ class SlowClientsTest {
         }
     }
 
-    /**
-     * Verifies that an unauthenticated connection is closed soon after its response. One source must not be able to
-     * exhaust memory with occasional unauthenticated requests.
-     */
+    /** One source must not be able to exhaust a manager's memory with occasional unauthenticated requests. */
     @Test
     void closesUnauthenticatedConnectionSoonAfterResponse() throws Exception {
         try (TestManager limited = TestManager.start()) {
             TestRestClient authenticated = limited.operatorClient();
             for (int i = 0; i < 3; i++) {
-                assertEquals(
-                        200, limited.anonymousClient().send("GET", "/healthz").status());
+                assertStatus(200, limited.anonymousClient().send("GET", "/healthz"));
             }
             assertEquals(3, unauthenticatedConnections(authenticated));
             await().atMost(SHORT_TIMEOUT).until(() -> unauthenticatedConnections(authenticated) == 0);
-            assertEquals(200, authenticated.send("GET", "/healthz").status());
+            assertStatus(200, authenticated.send("GET", "/healthz"));
         }
     }
 

@@ -92,10 +92,8 @@ class TlsScanTest {
     private static Set<String> acceptedFindings() throws IOException {
         String security = Files.readString(Path.of("..", "docs", "SECURITY.md"));
         Set<String> ids = new TreeSet<>();
-        ACCEPTED_FINDING_ROW
-                .matcher(security.substring(security.indexOf("testssl.sh")))
-                .results()
-                .forEach(row -> ids.add(row.group(1)));
+        String table = security.substring(security.indexOf("testssl.sh"));
+        ACCEPTED_FINDING_ROW.matcher(table).results().forEach(row -> ids.add(row.group(1)));
         return ids;
     }
 

@@ -6,14 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
-import io.wgfabric.api.common.Role;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
@@ -21,15 +19,11 @@ import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a connection that silently drops all data without being closed. */
 @Timeout(300)
 @Tag("integration")
-class BlackholedConnectionTest {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    private Path root;
+class BlackholedConnectionTest extends ClusterTestBase {
 
     /** A TCP proxy that can start dropping all data on its existing connections. */
     private static final class BlackholeProxy implements AutoCloseable {
@@ -90,18 +84,16 @@ class BlackholedConnectionTest {
 
     @Test
     void clientReconnectsAfterOneTimeout() throws Exception {
-        try (TestCluster cluster = new TestCluster(root)) {
-            ManagerServer manager = cluster.init("m1");
-            TestPeer peer = TestPeer.join(root.resolve("p1"), TestCluster.issueToken(manager, Role.PEER, 1));
-            try (BlackholeProxy proxy = new BlackholeProxy(manager.settings().port())) {
-                ControlClient client = NodeClientFactory.of(peer.store(), List.of(proxy.address()));
-                assertFalse(client.call("GET", "/v1/netmap", null, String.class).isEmpty());
+        ManagerServer manager = cluster.init("m1");
+        TestPeer peer = cluster.joinPeer("p1", manager);
+        try (BlackholeProxy proxy = new BlackholeProxy(manager.settings().port())) {
+            ControlClient client = NodeClientFactory.of(peer.store(), List.of(proxy.address()));
+            assertFalse(client.call("GET", "/v1/netmap", null, String.class).isEmpty());
 
-                proxy.blackholeConnections();
-                assertThrows(ControlException.class, () -> client.call("GET", "/v1/netmap", null, String.class));
+            proxy.blackholeConnections();
+            assertThrows(ControlException.class, () -> client.call("GET", "/v1/netmap", null, String.class));
 
-                assertFalse(client.call("GET", "/v1/netmap", null, String.class).isEmpty());
-            }
+            assertFalse(client.call("GET", "/v1/netmap", null, String.class).isEmpty());
         }
     }
 }

@@ -52,10 +52,7 @@ class NativeCryptoInstallerTest {
         assertTrue(NativeCryptoInstaller.install());
     }
 
-    /**
-     * Verifies that the JDK and native crypto providers accept each other's signatures. A mixed cluster would otherwise
-     * break.
-     */
+    /** Managers with and without the native crypto provider must accept each other's signatures. */
     @Test
     void nativeAndJdkSignaturesInteroperate() throws Exception {
         Provider nativeProvider = Security.getProviders()[0];
@@ -77,15 +74,10 @@ class NativeCryptoInstallerTest {
         KeyPair keyPair = KeyPairs.generateEd25519();
         NetmapSigner signer = new NetmapSigner(
                 keyPair.getPrivate(), ca.issueNetmapSigner(CLUSTER, 1, keyPair.getPublic(), now), ca.certificate());
-        Netmap netmap = new Netmap(
-                CLUSTER,
-                1,
-                new Revision(1),
-                Netmap.DEFAULT_MTU,
-                List.of(Prefix.parse("100.64.0.0/16")),
-                IntStream.range(0, NODE_COUNT)
-                        .mapToObj(NativeCryptoInstallerTest::member)
-                        .toList());
+        List<Prefix> pools = List.of(Prefix.parse("100.64.0.0/16"));
+        List<Netmap.Member> members =
+                IntStream.range(0, NODE_COUNT).mapToObj(i -> member(i)).toList();
+        Netmap netmap = new Netmap(CLUSTER, 1, new Revision(1), Netmap.DEFAULT_MTU, pools, members);
 
         String signed = signer.sign(netmap);
 

@@ -32,10 +32,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests one netmap update stream, using a fake client that reads only when the test allows it. Everything runs on the
- * test thread.
- */
+/** Tests a netmap update stream on a single thread, with a fake client that reads only when told to. */
 class NetmapStreamTest {
     private static final ClusterId CLUSTER = ClusterId.of(1);
     private static final NetmapSigner SIGNER = signer();
@@ -53,10 +50,7 @@ class NetmapStreamTest {
                 pair.getPrivate(), ca.issueNetmapSigner(CLUSTER, 1, pair.getPublic(), Instant.now()), ca.certificate());
     }
 
-    /**
-     * Creates a netmap for a revision. Each revision has a different header, with enough pools to make the full netmap
-     * large.
-     */
+    /** Creates a large netmap whose address pools differ in each revision. */
     private static Netmap netmap(long revision) {
         List<Prefix> pools = IntStream.range(0, 40)
                 .mapToObj(i -> Prefix.parse("10." + i + "." + revision % 256 + ".0/24"))
