@@ -1,5 +1,7 @@
 package io.wgfabric.cli;
 
+import static java.util.stream.Collectors.joining;
+
 import io.wgfabric.agent.JoinClient;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.api.common.NodeName;
@@ -19,7 +21,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.logging.Level;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -43,11 +44,7 @@ abstract class AgentCommand implements Callable<Integer> {
     @Mixin
     ManagerAddressOption managerOption = new ManagerAddressOption();
 
-    /**
-     * Reads this command's options from the fast argument parser, with the same result as picocli.
-     *
-     * @throws IllegalArgumentException if an option is missing or malformed
-     */
+    /** Reads this command's options without picocli. Throws IllegalArgumentException if one is missing or malformed. */
     void readOptions(FastArgParser parser) {
         nodeOptions.readOptions(parser);
         logOptions.readOptions(parser);
@@ -55,11 +52,7 @@ abstract class AgentCommand implements Callable<Integer> {
         managerOption.readOptions(parser);
     }
 
-    /**
-     * Parses a command without picocli. Returns empty if the command line needs picocli.
-     *
-     * @param args the arguments after {@code fabric peer}; not empty
-     */
+    /** Parses the non-empty arguments after {@code fabric peer}. Returns empty if only picocli can parse them. */
     static Optional<AgentCommand> tryParse(List<String> args, Map<String, String> environment) {
         AgentCommand command = switch (args.get(0)) {
             case "join" -> new JoinCommand();
@@ -79,11 +72,7 @@ abstract class AgentCommand implements Callable<Integer> {
         }
     }
 
-    /**
-     * Runs this command as the process's only task and returns its exit status.
-     *
-     * @param commandName the command name to use in error messages
-     */
+    /** Runs this command without picocli and returns its exit status. */
     int run(String commandName) {
         ConsoleLogging.configure(Level.INFO, false);
         try {
@@ -96,7 +85,6 @@ abstract class AgentCommand implements Callable<Integer> {
     @Command(
             name = "join",
             description = "Join a cluster as a peer, bring up the tunnel and run the agent.",
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric peer join --token TOKEN",
                 "  fabric peer join --token TOKEN --name web-1 --interface wg7",
@@ -136,7 +124,8 @@ abstract class AgentCommand implements Callable<Integer> {
         @Option(
                 names = "--spare-port",
                 paramLabel = "PORT",
-                description = "UDP port for WireGuard during key rotation. Default: --wireguard-port + 1.")
+                description = "UDP port of the standby WireGuard interface that carries traffic during key rotation."
+                        + " Default: --wireguard-port + 1.")
         private @Nullable Integer sparePort;
 
         @Mixin
@@ -159,19 +148,12 @@ abstract class AgentCommand implements Callable<Integer> {
             logOptions.apply();
             NodeStore store = nodeOptions.store();
             int nextPort = wireguardPort == 65_535 ? wireguardPort - 1 : wireguardPort + 1;
-            JoinResponse response = JoinClient.join(
-                    store,
-                    new JoinClient.JoinOptions(
-                            token,
-                            Role.PEER,
-                            new NodeName(name == null ? HostName.toNodeName("peer") : name),
-                            interfaceName,
-                            wireguardPort,
-                            sparePort == null ? nextPort : sparePort,
-                            advertise,
-                            null,
-                            managerOption.addressStrings()),
-                    nodeOptions::progress);
+            NodeName nodeName = new NodeName(name == null ? HostName.toNodeName("peer") : name);
+            int standbyPort = sparePort == null ? nextPort : sparePort;
+            List<String> managers = managerOption.addressStrings();
+            var options = new JoinClient.JoinOptions(
+                    token, Role.PEER, nodeName, interfaceName, wireguardPort, standbyPort, advertise, null, managers);
+            JoinResponse response = JoinClient.join(store, options, nodeOptions::progress);
             PrintWriter out = nodeOptions.out();
             out.print(joinMessage(response));
             out.flush();
@@ -182,14 +164,12 @@ abstract class AgentCommand implements Callable<Integer> {
 
         private String joinMessage(JoinResponse response) {
             String name = response.node().name().text();
-            return "Joined cluster " + response.cluster() + " as " + name + " with "
-                    + response.node().addresses().stream()
-                            .map(Address::toString)
-                            .collect(Collectors.joining(" and ")) + " on " + interfaceName + ".\n"
-                    + (response.node().isPending()
-                            ? "This node is pending and will connect once approved. An operator must run: fabric node approve "
-                                    + name + "\n"
-                            : "");
+            String addresses =
+                    response.node().addresses().stream().map(Address::toString).collect(joining(" and "));
+            String pending =
+                    "This node is pending and will connect once approved. An operator must run: fabric node approve ";
+            return "Joined cluster " + response.cluster() + " as " + name + " with " + addresses + " on "
+                    + interfaceName + ".\n" + (response.node().isPending() ? pending + name + "\n" : "");
         }
     }
 
@@ -197,7 +177,6 @@ abstract class AgentCommand implements Callable<Integer> {
             name = "run",
             description = "Run the agent of a peer that has already joined. The"
                     + " tunnel comes up even if no manager is reachable.",
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric peer run --data /srv/fabric",
                 "  fabric peer run --manager m9.example.net   if all known managers are gone",
@@ -208,8 +187,7 @@ abstract class AgentCommand implements Callable<Integer> {
             logOptions.apply();
             NodeStore store = nodeOptions.store();
             IdentityStore.Identity identity = store.identity();
-            nodeOptions.out().println("Starting node " + identity.name() + " on " + identity.interfaceName() + ".");
-            nodeOptions.out().flush();
+            nodeOptions.println("Starting node " + identity.name() + " on " + identity.interfaceName() + ".");
             return agentOptions.runAgent(store, managerOption.addressStrings(), false, nodeOptions.out());
         }
     }

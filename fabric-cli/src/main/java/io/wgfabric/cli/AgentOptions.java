@@ -31,12 +31,7 @@ final class AgentOptions {
                 .orElse(null);
     }
 
-    /**
-     * Runs the agent until the process is signaled to stop or the node is removed.
-     *
-     * @param leaveOnStop whether the node leaves the cluster on shutdown
-     * @param managers the managers to try first; empty to use those that the node knows
-     */
+    /** Runs the agent until the process is stopped or the node is removed. The given managers are tried first. */
     int runAgent(NodeStore store, List<String> managers, boolean leaveOnStop, PrintWriter out)
             throws IOException, InterruptedException {
         Agent agent = Agent.start(store, managers);
@@ -46,18 +41,16 @@ final class AgentOptions {
         Runnable stopCommandServer = CliDelegationServer.start(
                 store.directory(),
                 command -> command instanceof PeerCommand.StatusCommand status && status.bindTo(store));
-        Thread shutdownHook = new Thread(
-                () -> {
-                    stopCommandServer.run();
-                    agent.close();
-                    if (leaveOnStop) {
-                        leave(store);
-                    }
-                    // A requested shutdown is not a failure, so override the JVM's signal exit status.
-                    Runtime.getRuntime().halt(0);
-                },
-                "fabric-stop");
-        Runtime.getRuntime().addShutdownHook(shutdownHook);
+        Runnable stop = () -> {
+            stopCommandServer.run();
+            agent.close();
+            if (leaveOnStop) {
+                leave(store);
+            }
+            // A requested shutdown is not a failure, so override the JVM's signal exit status.
+            Runtime.getRuntime().halt(0);
+        };
+        Runtime.getRuntime().addShutdownHook(new Thread(stop, "fabric-stop"));
         agent.awaitRemoval()
                 .ifPresent(reason ->
                         out.println("This node is no longer a cluster member: " + reason + ". Its interface is down."));
@@ -65,7 +58,6 @@ final class AgentOptions {
         return 0;
     }
 
-    /** Deregisters this ephemeral node. If no manager is reachable, the node is removed after its grace period. */
     private static void leave(NodeStore store) {
         try {
             LeaveClient.leave(store);

@@ -10,7 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The connection over which the CLI process has a {@link CliDelegationServer} in the local node run a command. A frame has a type, a length and UTF-8 text.
+ * A Unix socket connection over which the CLI asks the node running on this host to execute a command. Each frame has a
+ * type, a length and UTF-8 text.
  *
  * <pre>
  * client   COMMAND        PROCEED                        LINE
@@ -21,23 +22,18 @@ import java.util.concurrent.TimeUnit;
  * {@code PROCEED}, so a client that times out can safely run the command itself. Not thread-safe.
  */
 final class CliDelegationConnection implements AutoCloseable {
-    /** The maximum length of a frame's text, in characters. */
     static final int MAX_TEXT_LENGTH = 32 << 10;
 
     /** Separates the fields of a {@code COMMAND} frame. Program arguments cannot contain it. */
     static final String SEPARATOR = "\0";
 
     enum FrameType {
-        /**
-         * The frame that requests a command, with the {@link #buildId}, terminal capabilities and arguments. The
-         * capabilities are three digits.
-         */
+        /** The CLI's request to run a command: its {@link #buildId}, terminal capabilities and arguments. */
         COMMAND,
         READY,
         PROCEED,
         OUT,
         ERR,
-        /** The frame that asks the CLI process for a line of standard input, returned in a {@code LINE} frame. */
         READ_LINE,
         LINE,
         EXIT
@@ -53,10 +49,7 @@ final class CliDelegationConnection implements AutoCloseable {
         this.socket = socket;
     }
 
-    /**
-     * Identifies this build by the path of this class's JAR, which includes the version. A node that runs a different
-     * build must not execute the command, because its output could differ.
-     */
+    /** Identifies this build by its JAR path. A node of another build must not run commands, as output could differ. */
     static String buildId() {
         URL jar = CliDelegationConnection.class
                 .getProtectionDomain()
@@ -76,27 +69,21 @@ final class CliDelegationConnection implements AutoCloseable {
         }
     }
 
-    /**
-     * Blocks until the next frame arrives and returns it.
-     *
-     * @throws IOException if the connection is closed or the frame is malformed
-     */
     Frame receive() throws IOException {
         ByteBuffer header = read(HEADER_BYTES);
         int type = header.get(0);
         int length = header.getInt(1);
         if (type < 0 || type >= FrameType.values().length || length < 0 || length > 3 * MAX_TEXT_LENGTH) {
-            throw new IOException("malformed command frame");
+            throw new IOException("received a malformed message on the socket between the CLI and the local node");
         }
         return new Frame(FrameType.values()[type], new String(read(length).array(), StandardCharsets.UTF_8));
     }
 
-    /** Returns the text of the next frame, which must be of the given type. */
     String expect(FrameType type) throws IOException {
         Frame frame = receive();
         if (frame.type() != type) {
-            throw new IOException("unexpected message between the CLI and the local node process: expected frame "
-                    + type + " but received " + frame.type());
+            throw new IOException("the CLI and the local node are out of step: expected frame " + type
+                    + " but received " + frame.type());
         }
         return frame.text();
     }
@@ -105,21 +92,19 @@ final class CliDelegationConnection implements AutoCloseable {
         ByteBuffer bytes = ByteBuffer.allocate(length);
         while (bytes.hasRemaining()) {
             if (socket.read(bytes) < 0) {
-                throw new EOFException("connection closed by the remote process while the CLI"
-                        + " was running a command through the local node");
+                throw new EOFException("the connection between the CLI and the local node was closed during a command");
             }
         }
         return bytes;
     }
 
-    /** Closes this channel after a timeout, unless the returned watchdog is canceled first. */
+    /** Closes this connection after a timeout, unless the returned watchdog is canceled first. */
     Watchdog closeAfter(long seconds) {
         Watchdog watchdog = new Watchdog(seconds);
         watchdog.start();
         return watchdog;
     }
 
-    /** A thread that closes the channel when a timeout expires. */
     final class Watchdog extends Thread {
         private final long seconds;
         private boolean canceled;
@@ -146,7 +131,7 @@ final class CliDelegationConnection implements AutoCloseable {
             }
         }
 
-        /** Cancels the timeout. On return, the channel is either already closed or stays open. */
+        /** Cancels the timeout. On return, the connection is either already closed or stays open. */
         synchronized void cancel() {
             canceled = true;
             interrupt();

@@ -1,5 +1,8 @@
 package io.wgfabric.cli;
 
+import static io.wgfabric.cli.CliDelegationConnection.SEPARATOR;
+import static jdk.net.ExtendedSocketOptions.SO_PEERCRED;
+
 import io.wgfabric.cli.CliDelegationConnection.FrameType;
 import io.wgfabric.cli.output.Terminal;
 import io.wgfabric.core.storage.NodeFile;
@@ -19,7 +22,6 @@ import java.nio.file.attribute.UserPrincipal;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
-import jdk.net.ExtendedSocketOptions;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,20 +29,18 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Runs CLI commands inside a running node's JVM, which saves {@link FabricMain} the startup cost. It listens on a Unix
- * domain socket in the node's data directory and serves only that directory's owner and root, who can already read the
- * node's credential and gain no other.
+ * Runs CLI commands inside a running node's JVM, to save them the JVM startup time. It listens on a Unix socket in the
+ * data directory and serves only its owner and root, who can already read the node's credential.
  *
- * <p>It declines commands that take file arguments, because a service may see a different file system than the client.
- * It also declines commands that run until interrupted, because they must outlive this node.
+ * <p>It declines commands that take files, because a service may see a different file system, and commands that run
+ * until interrupted, because they must outlive this node.
  */
 final class CliDelegationServer implements AutoCloseable {
     private static final Logger LOGGER = System.getLogger(CliDelegationServer.class.getName());
 
-    /** The maximum number of commands that the server runs at once. Further clients run their commands themselves. */
     private static final int MAX_CONCURRENT_COMMANDS = 8;
 
-    /** The maximum lifetime of a client connection, which ends a command left waiting at a prompt. */
+    /** Closes a CLI connection after this time, so that a command cannot wait at a prompt forever. */
     private static final long CONNECTION_TIMEOUT_SECONDS = 600;
 
     private final Path socketFile;
@@ -61,11 +61,10 @@ final class CliDelegationServer implements AutoCloseable {
     }
 
     /**
-     * Starts the server. If that fails, for example because the socket path is too long, commands still work but are
-     * slower.
+     * Starts listening for CLI commands and returns an action that stops the server. If it cannot start, commands run
+     * more slowly in their own process.
      *
-     * @param acceptor receives a parsed command, and either prepares it to run on this node or returns false
-     * @return an action that stops the server
+     * @param acceptor either prepares a parsed command to run on this node or returns false
      */
     static Runnable start(Path directory, Predicate<Object> acceptor) {
         try {
@@ -81,14 +80,11 @@ final class CliDelegationServer implements AutoCloseable {
             }
         } catch (IOException | UnsupportedOperationException e) {
             LOGGER.log(
-                    Level.DEBUG,
-                    "Cannot start the command server; CLI commands will run in their own process: {0}",
-                    e.getMessage());
+                    Level.DEBUG, "Cannot listen for CLI commands; they will run in their own JVM: {0}", e.getMessage());
             return () -> {};
         }
     }
 
-    /** Returns whether a node is running from the given directory and accepting commands. */
     static boolean isListening(Path directory) {
         try {
             SocketChannel.open(UnixDomainSocketAddress.of(NodeFile.COMMAND_SOCKET.in(directory)))
@@ -116,10 +112,7 @@ final class CliDelegationServer implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            LOGGER.log(
-                    Level.DEBUG,
-                    "Command server stopped; CLI commands will run in their own process: {0}",
-                    e.toString());
+            LOGGER.log(Level.DEBUG, "Stopped listening for CLI commands; they run in their own JVM: {0}", e.toString());
             close();
         }
     }
@@ -128,10 +121,8 @@ final class CliDelegationServer implements AutoCloseable {
         CliDelegationConnection client = new CliDelegationConnection(socket);
         CliDelegationConnection.Watchdog watchdog = client.closeAfter(CONNECTION_TIMEOUT_SECONDS);
         try (client) {
-            UserPrincipal user =
-                    socket.getOption(ExtendedSocketOptions.SO_PEERCRED).user();
-            List<String> fields =
-                    List.of(client.expect(FrameType.COMMAND).split(CliDelegationConnection.SEPARATOR, -1));
+            UserPrincipal user = socket.getOption(SO_PEERCRED).user();
+            List<String> fields = List.of(client.expect(FrameType.COMMAND).split(SEPARATOR, -1));
             if ((user.equals(owner) || user.getName().equals("root"))
                     && fields.size() > 2
                     && fields.get(0).equals(CliDelegationConnection.buildId())) {
@@ -140,10 +131,7 @@ final class CliDelegationServer implements AutoCloseable {
             }
         } catch (IOException | ParameterException e) {
             // If the client is still connected, it runs the command itself and reports any error.
-            LOGGER.log(
-                    Level.DEBUG,
-                    "Could not run a command on behalf of the CLI; the CLI will run the command itself: {0}",
-                    e.getClass());
+            LOGGER.log(Level.DEBUG, "Cannot run a command for the CLI, which will run it itself: {0}", e.getClass());
         } catch (RuntimeException e) {
             LOGGER.log(Level.WARNING, "Failed to run a command on behalf of the CLI", e);
         } finally {
@@ -188,15 +176,11 @@ final class CliDelegationServer implements AutoCloseable {
                         && List.of(argument.auxiliaryTypes()).contains(Path.class));
     }
 
-    /** The client's terminal, accessed through the command channel. */
+    /** The terminal of the CLI process that delegated a command. */
     private static final class RemoteTerminal extends Terminal {
         private final CliDelegationConnection client;
 
-        /**
-         * Creates a terminal that forwards input and output to the client.
-         *
-         * @param capabilities one digit each for output, input and color support
-         */
+        /** @param capabilities one digit each for output, input and color support */
         RemoteTerminal(CliDelegationConnection client, String capabilities) {
             super(capabilities.startsWith("1"), capabilities.startsWith("1", 1), capabilities.startsWith("1", 2));
             this.client = client;
@@ -209,7 +193,7 @@ final class CliDelegationServer implements AutoCloseable {
         }
     }
 
-    /** A writer that sends frames without buffering, so that standard output and standard error stay in order. */
+    /** Sends a command's output to the CLI without buffering, so that standard output and error stay in order. */
     private static final class FrameWriter extends Writer {
         private final CliDelegationConnection client;
         private final FrameType type;
@@ -242,7 +226,7 @@ final class CliDelegationServer implements AutoCloseable {
             listener.close();
             Files.deleteIfExists(socketFile);
         } catch (IOException e) {
-            LOGGER.log(Level.DEBUG, "Cannot remove stale socket {0}: {1}", socketFile, e.getMessage());
+            LOGGER.log(Level.DEBUG, "Cannot delete the CLI command socket {0}: {1}", socketFile, e.getMessage());
         }
     }
 }

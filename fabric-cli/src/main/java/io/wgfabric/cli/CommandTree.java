@@ -15,17 +15,13 @@ import picocli.CommandLine.Model.CommandSpec;
 final class CommandTree {
     private CommandTree() {}
 
-    /** Adds all subcommands with their options. */
     static void addAll(CommandLine parent) {
         for (Class<?> child : children(parent, true)) {
             addAll(add(parent, child));
         }
     }
 
-    /**
-     * Adds the subcommand named by the first argument. If none matches, adds stubs with only names and descriptions,
-     * which suffice for help and suggestions.
-     */
+    /** Adds the subcommand named by the first argument, or else stubs that suffice for help and suggestions. */
     static void add(CommandLine parent, List<String> arguments) {
         List<String> args = LegacyNames.translate(parent.getCommandSpec(), arguments);
         for (Class<?> child : children(parent, false)) {
@@ -49,15 +45,11 @@ final class CommandTree {
     private static CommandLine add(CommandLine parent, Class<?> child) {
         CommandLine commandLine = new CommandLine(child);
         parent.addSubcommand(commandLine);
+        commandLine.getCommandSpec().usageMessage().footerHeading(FabricCommand.EXAMPLES_HEADING);
         LegacyNames.install(commandLine.getCommandSpec());
         return commandLine;
     }
 
-    /**
-     * Returns the classes of a command's subcommands.
-     *
-     * @param includeProviders whether to include the top-level commands that other modules provide on the class path
-     */
     private static List<Class<?>> children(CommandLine parent, boolean includeProviders) {
         Subcommands annotation = parent.getCommand().getClass().getAnnotation(Subcommands.class);
         List<Class<?>> children = new ArrayList<>(annotation == null ? List.of() : List.of(annotation.value()));

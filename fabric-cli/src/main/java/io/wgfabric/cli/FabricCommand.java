@@ -77,8 +77,9 @@ import picocli.CommandLine.UnmatchedArgumentException;
 })
 public final class FabricCommand {
 
-    /** The prefix of every human-readable error message. */
     static final String ERROR_PREFIX = "fabric: ";
+
+    static final String EXAMPLES_HEADING = "%nExamples:%n";
 
     private static final String[] EXAMPLES = {
         "  fabric server init                     create a cluster on this host",
@@ -89,7 +90,6 @@ public final class FabricCommand {
         "  fabric doctor                          diagnose problems and suggest fixes",
     };
 
-    /** Supplies the version, which is read only on demand. */
     static final class VersionProvider implements IVersionProvider {
         @Override
         public String[] getVersion() {
@@ -105,12 +105,7 @@ public final class FabricCommand {
 
     private FabricCommand() {}
 
-    /**
-     * Builds the picocli command line, ready to execute.
-     *
-     * @param arguments the arguments to be executed, so that only the required subcommands are loaded; empty to load
-     *     all
-     */
+    /** Builds the picocli parser with only the subcommands that the arguments need, or all if there are none. */
     public static CommandLine commandLine(String... arguments) {
         FabricCommand root = new FabricCommand();
         CommandLine commandLine = new CommandLine(root);
@@ -123,7 +118,7 @@ public final class FabricCommand {
         commandLine
                 .getCommandSpec()
                 .usageMessage()
-                .footerHeading("%nExamples:%n")
+                .footerHeading(EXAMPLES_HEADING)
                 .footer(EXAMPLES);
         commandLine.setCaseInsensitiveEnumValuesAllowed(true);
         commandLine.setColorScheme(Help.defaultColorScheme(Terminal.current().colorEnabled ? Ansi.ON : Ansi.OFF));
@@ -135,8 +130,7 @@ public final class FabricCommand {
     }
 
     /**
-     * Executes a command and reports its errors. Not lambdas, because CDS cannot archive lambdas of picocli's
-     * old-format interfaces.
+     * Executes a command and reports its errors. It is a class because CDS cannot archive lambdas of picocli's types.
      */
     private final class ExecutionHandler
             implements IExecutionStrategy, IParameterExceptionHandler, IExecutionExceptionHandler {
@@ -162,14 +156,11 @@ public final class FabricCommand {
         String hint = "see '" + command.getCommandSpec().qualifiedName() + " --help'";
         List<String> suggestions =
                 e instanceof UnmatchedArgumentException unmatched ? unmatched.getSuggestions() : List.of();
-        command.getErr()
-                .println(ERROR_PREFIX + ErrorMessages.oneLine(e) + "; "
-                        + (suggestions.isEmpty() ? "" : "did you mean " + String.join(" or ", suggestions) + "? ")
-                        + hint);
+        String question = suggestions.isEmpty() ? "" : "did you mean " + String.join(" or ", suggestions) + "? ";
+        command.getErr().println(ERROR_PREFIX + ErrorMessages.oneLine(e) + "; " + question + hint);
         return CommandLine.ExitCode.USAGE;
     }
 
-    /** Prints the error of a failed command and returns its exit status. */
     static int reportFailure(Exception e, PrintWriter err, String command, boolean verbose) {
         // A malformed value, such as a name or port, is a usage error, like an unknown option.
         boolean isUsageError = ErrorMessages.unwrap(e) instanceof IllegalArgumentException;
@@ -188,7 +179,6 @@ public final class FabricCommand {
         return new PrintWriter(stream, true, StandardCharsets.UTF_8);
     }
 
-    /** Runs a command as the process's only task and returns its exit status. */
     static int run(String[] arguments) {
         // Stop picocli from scanning the class path for Groovy and from loading converters for unused types.
         System.setProperty("picocli.disable.closures", "true");

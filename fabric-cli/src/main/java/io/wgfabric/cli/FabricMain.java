@@ -1,5 +1,8 @@
 package io.wgfabric.cli;
 
+import static io.wgfabric.cli.CliDelegationConnection.SEPARATOR;
+import static io.wgfabric.cli.CliDelegationConnection.buildId;
+
 import io.wgfabric.agent.LibraryPreloader;
 import io.wgfabric.cli.CliDelegationConnection.Frame;
 import io.wgfabric.cli.CliDelegationConnection.FrameType;
@@ -21,21 +24,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry point of the {@code fabric} command. A cold JVM spends far longer on option parsing, TLS and JSON than on
- * the command itself, so commands are delegated to the node running on this host ({@link CliDelegationServer}) and run here
- * only if it declines. To start quickly, this class loads few classes and uses no lambdas.
+ * The entry point of the {@code fabric} command. Starting a JVM takes longer than most commands, so they are delegated
+ * to the node running on this host ({@link CliDelegationServer}) if possible. To start quickly, this class loads few
+ * classes and uses no lambdas.
  */
 public final class FabricMain {
-    /**
-     * The maximum wait for the local node's process to accept a delegated command. A hung node then causes no more
-     * delay than a dead manager.
-     */
+    /** How long the CLI waits for the node on this host to accept a command before running the command itself. */
     private static final long READY_TIMEOUT_SECONDS = 1;
 
-    /**
-     * The maximum wait for output from the local node's process while it runs a delegated command. Longer than it takes
-     * to try every manager in turn.
-     */
+    /** How long the CLI waits for output from a delegated command. It is enough to try every manager in turn. */
     private static final long IDLE_TIMEOUT_SECONDS = 300;
 
     private static final int NOT_HANDLED = -1;
@@ -50,7 +47,7 @@ public final class FabricMain {
         }
     }
 
-    /** Runs a command as the process's only task and returns its exit status. */
+    /** Runs a {@code fabric} command and returns its exit status. May be called only once per process. */
     public static int run(String... arguments) {
         int status = !startsNode(arguments)
                 ? delegate(List.of(arguments))
@@ -58,7 +55,6 @@ public final class FabricMain {
         return status == NOT_HANDLED ? FabricCommand.run(arguments) : status;
     }
 
-    /** Runs an agent and returns its exit status, or {@link #NOT_HANDLED} if the arguments need picocli. */
     private static int runAgent(String[] arguments) {
         TlsContexts.restrictToP256();
         new LibraryPreloader(arguments[1].equals("join")).start();
@@ -67,7 +63,6 @@ public final class FabricMain {
         return command.isPresent() ? command.get().run("fabric peer " + arguments[1]) : NOT_HANDLED;
     }
 
-    /** Returns whether the arguments start a manager or an agent. */
     static boolean startsNode(String[] arguments) {
         return arguments.length > 1 && List.of("init", "join", "run").contains(arguments[1]);
     }
@@ -76,7 +71,6 @@ public final class FabricMain {
         return "fabric " + BuildVersion.text();
     }
 
-    /** Runs a command in the local node's process. Returns its exit status, or {@link #NOT_HANDLED}. */
     private static int delegate(List<String> arguments) {
         boolean started = false;
         try {
@@ -84,40 +78,33 @@ public final class FabricMain {
             if (socket == null || !Files.exists(socket)) {
                 return NOT_HANDLED;
             }
-            try (CliDelegationConnection channel =
+            try (CliDelegationConnection connection =
                     new CliDelegationConnection(SocketChannel.open(UnixDomainSocketAddress.of(socket)))) {
                 Terminal terminal = Terminal.current();
-                CliDelegationConnection.Watchdog watchdog = channel.closeAfter(READY_TIMEOUT_SECONDS);
+                CliDelegationConnection.Watchdog watchdog = connection.closeAfter(READY_TIMEOUT_SECONDS);
                 String capabilities = (terminal.stdoutIsTty ? "1" : "0")
                         + (terminal.stdinIsTty ? "1" : "0")
                         + (terminal.colorEnabled ? "1" : "0");
-                String joinedArguments = String.join(CliDelegationConnection.SEPARATOR, arguments);
-                channel.send(
-                        FrameType.COMMAND,
-                        String.join(
-                                CliDelegationConnection.SEPARATOR,
-                                CliDelegationConnection.buildId(),
-                                capabilities,
-                                joinedArguments));
-                channel.expect(FrameType.READY);
+                String joinedArguments = String.join(SEPARATOR, arguments);
+                connection.send(FrameType.COMMAND, String.join(SEPARATOR, buildId(), capabilities, joinedArguments));
+                connection.expect(FrameType.READY);
                 watchdog.cancel();
-                channel.send(FrameType.PROCEED, "");
+                connection.send(FrameType.PROCEED, "");
                 started = true;
-                return relayIo(channel, terminal);
+                return relayIo(connection, terminal);
             }
         } catch (IOException | InvalidPathException | UnsupportedOperationException e) {
             if (!started) {
                 return NOT_HANDLED;
             }
-            print(
-                    System.err,
-                    FabricCommand.ERROR_PREFIX + "the local node stopped while running this command;"
-                            + " check whether it took effect before retrying\n");
+            String message =
+                    "the local node stopped while running this command; check whether it took effect before retrying\n";
+            print(System.err, FabricCommand.ERROR_PREFIX + message);
             return 1;
         }
     }
 
-    /** Returns the command socket of the local node that the command targets, or null if it targets none. */
+    /** Returns the Unix socket of the node on this host, or null if the command addresses a remote cluster. */
     private static @Nullable Path socketPath(List<String> arguments) throws IOException {
         if (arguments.isEmpty()) {
             return null;
@@ -141,15 +128,15 @@ public final class FabricMain {
         return null;
     }
 
-    private static int relayIo(CliDelegationConnection channel, Terminal terminal) throws IOException {
+    private static int relayIo(CliDelegationConnection connection, Terminal terminal) throws IOException {
         while (true) {
-            CliDelegationConnection.Watchdog watchdog = channel.closeAfter(IDLE_TIMEOUT_SECONDS);
-            Frame frame = channel.receive();
+            CliDelegationConnection.Watchdog watchdog = connection.closeAfter(IDLE_TIMEOUT_SECONDS);
+            Frame frame = connection.receive();
             watchdog.cancel();
             if (frame.type() == FrameType.EXIT) {
                 return Integer.parseInt(frame.text());
             } else if (frame.type() == FrameType.READ_LINE) {
-                channel.send(FrameType.LINE, terminal.readLine());
+                connection.send(FrameType.LINE, terminal.readLine());
             } else {
                 print(frame.type() == FrameType.OUT ? System.out : System.err, frame.text());
             }

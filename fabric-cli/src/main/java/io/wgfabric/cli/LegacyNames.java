@@ -12,8 +12,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Keeps the former names of subcommands, options and keys working. They are replaced just before a command parses its
- * arguments, because picocli would list an alias in help and shell completion.
+ * Translates deprecated names of subcommands, options and keys to their current names. Picocli aliases are not used,
+ * because they would appear in help and shell completion.
  */
 final class LegacyNames implements IParameterPreprocessor {
     /** For each command, maps a former option or first positional argument to its current name. */
@@ -33,7 +33,6 @@ final class LegacyNames implements IParameterPreprocessor {
 
     private LegacyNames() {}
 
-    /** Makes a command accept its former names, if it has any. Other commands keep their own preprocessor. */
     static void install(CommandSpec command) {
         if (RENAMED.containsKey(command.qualifiedName())) {
             command.preprocessor(new LegacyNames());

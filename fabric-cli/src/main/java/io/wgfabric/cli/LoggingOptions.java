@@ -8,12 +8,10 @@ import picocli.CommandLine.Option;
 /** Logging options of the long-running commands. */
 final class LoggingOptions {
 
-    /** The output format of log records. */
     enum LogFormat {
         TEXT,
         JSON;
 
-        /** Returns the lowercase name used on the command line. */
         @Override
         public String toString() {
             return name().toLowerCase(Locale.ROOT);
@@ -34,7 +32,6 @@ final class LoggingOptions {
                 .toUpperCase(Locale.ROOT));
     }
 
-    /** Applies the options to all subsequent log records. */
     void apply() {
         if (format == LogFormat.JSON) {
             ConsoleLogging.useJson();

@@ -1,5 +1,8 @@
 package io.wgfabric.cli;
 
+import static io.wgfabric.cli.FabricCommand.utf8Writer;
+import static io.wgfabric.cli.output.TableCellFormatter.bytes;
+
 import io.wgfabric.agent.ExitNodeSelector;
 import io.wgfabric.agent.LeaveClient;
 import io.wgfabric.agent.LocalNodeStatus;
@@ -7,13 +10,11 @@ import io.wgfabric.agent.NodeClientFactory;
 import io.wgfabric.agent.NodeStore;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.common.NodeName;
-import io.wgfabric.api.net.Address;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.admin.NodeCommand;
 import io.wgfabric.cli.logging.ConsoleLogging;
 import io.wgfabric.cli.output.ConfirmationPrompt;
 import io.wgfabric.cli.output.OutputPrinter;
-import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.cli.support.FastArgParser;
@@ -46,7 +47,6 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "peer",
         description = "Run and configure this host as a peer.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  fabric peer join --token TOKEN",
             "  fabric peer status",
@@ -83,18 +83,19 @@ final class PeerCommand {
         }
 
         PrintWriter out() {
-            return spec == null
-                    ? FabricCommand.utf8Writer(System.out)
-                    : spec.commandLine().getOut();
+            return spec == null ? utf8Writer(System.out) : spec.commandLine().getOut();
         }
 
         PrintWriter err() {
-            return spec == null
-                    ? FabricCommand.utf8Writer(System.err)
-                    : spec.commandLine().getErr();
+            return spec == null ? utf8Writer(System.err) : spec.commandLine().getErr();
         }
 
-        /** Prints a progress message to standard error. */
+        void println(String line) {
+            PrintWriter out = out();
+            out.println(line);
+            out.flush();
+        }
+
         void progress(String message) {
             ConsoleLogging.printMessage(err(), Level.INFO, "", message, null);
         }
@@ -103,7 +104,6 @@ final class PeerCommand {
     @Command(
             name = "status",
             description = "Show this node's interface and tunnels. Does not contact a manager.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric peer status -o json")
     static final class StatusCommand implements Callable<Integer> {
         @Mixin
@@ -115,9 +115,8 @@ final class PeerCommand {
         private @Nullable NodeStore runningNode;
 
         /**
-         * Makes this command report on the node that runs in this process, regardless of its options.
-         *
-         * @return false unless the output is a table, because an agent would retain the serialization library in memory
+         * Makes this command report on the node in this process. Returns false for JSON or YAML output, because the
+         * agent would then keep the serialization library in memory.
          */
         boolean bindTo(NodeStore store) {
             runningNode = store;
@@ -138,19 +137,11 @@ final class PeerCommand {
 
         private static String format(LocalNodeStatus status, Instant now, boolean wide) {
             StringBuilder out = new StringBuilder();
-            out.append("Node ")
-                    .append(status.name())
-                    .append(" (")
-                    .append(status.node())
-                    .append("), role ");
-            out.append(status.role().text())
-                    .append(", cluster ")
-                    .append(status.cluster())
-                    .append('\n');
-            out.append("Interface ").append(status.interfaceName()).append(status.up() ? " is up" : " is DOWN");
-            out.append(" (").append(status.backend()).append("), ");
-            out.append(status.addresses().stream().map(Address::toString).collect(Collectors.joining(", ")));
-            out.append(", revision ").append(status.revision()).append("\n\n");
+            out.append("Node " + status.name() + " (" + status.node() + "), role "
+                    + status.role().text() + ", cluster " + status.cluster() + "\n");
+            out.append("Interface " + status.interfaceName() + (status.up() ? " is up" : " is DOWN") + " ("
+                    + status.backend() + "), " + join(status.addresses(), ", ") + ", revision " + status.revision()
+                    + "\n\n");
             List<String> header =
                     new ArrayList<>(List.of("PEER", "ADDRESS", "PATH", "ENDPOINT", "AGE", "IN/OUT", "RTT"));
             if (wide) {
@@ -166,17 +157,13 @@ final class PeerCommand {
                         peer.via() == null ? "direct" : "via " + peer.via(),
                         peer.endpoint() == null ? "-" : peer.endpoint(),
                         peer.lastHandshake() == null ? "-" : formatAge(Duration.between(peer.lastHandshake(), now)),
-                        TableCellFormatter.bytes(peer.receivedBytes()) + "/"
-                                + TableCellFormatter.bytes(peer.sentBytes()),
+                        bytes(peer.receivedBytes()) + "/" + bytes(peer.sentBytes()),
                         peer.roundTripMillis() == null
                                 ? "-"
                                 : String.format(Locale.ROOT, "%.1fms", peer.roundTripMillis())));
                 if (wide) {
-                    row.addAll(List.of(
-                            peer.node(),
-                            peer.role().text(),
-                            peer.plane().name().toLowerCase(Locale.ROOT),
-                            peer.addresses().stream().map(Address::toString).collect(Collectors.joining(","))));
+                    String slot = peer.plane().name().toLowerCase(Locale.ROOT);
+                    row.addAll(List.of(peer.node(), peer.role().text(), slot, join(peer.addresses(), ",")));
                 }
                 table.row(row);
             }
@@ -184,15 +171,12 @@ final class PeerCommand {
             LocalNodeStatus.ExitNodeStatus exit = status.exit();
             if (exit != null) {
                 out.append("\nExit node ").append(exit.name() == null ? exit.node() : exit.name());
-                out.append(
-                        exit.carries().isEmpty()
-                                ? " is unreachable: internet traffic is blocked until"
-                                        + " it recovers or you run 'fabric peer exit-node off'\n"
-                                : " routes "
-                                        + exit.carries().stream()
-                                                .map(Prefix::toString)
-                                                .collect(Collectors.joining(" and "))
-                                        + '\n');
+                if (exit.carries().isEmpty()) {
+                    out.append(" is unreachable: internet traffic is blocked until"
+                            + " it recovers or you run 'fabric peer exit-node off'\n");
+                } else {
+                    out.append(" routes " + join(exit.carries(), " and ") + "\n");
+                }
             }
             for (String warning : status.warnings()) {
                 out.append("\nWARNING: ").append(warning).append('\n');
@@ -200,7 +184,10 @@ final class PeerCommand {
             return out.toString();
         }
 
-        /** Formats the age of the last handshake. */
+        private static String join(List<?> items, String separator) {
+            return items.stream().map(Object::toString).collect(Collectors.joining(separator));
+        }
+
         private static String formatAge(Duration elapsed) {
             long seconds = Math.max(0, elapsed.toSeconds());
             return seconds < 1000 ? seconds + "s" : seconds < 60_000 ? seconds / 60 + "m" : seconds / 3600 + "h";
@@ -210,7 +197,6 @@ final class PeerCommand {
     @Command(
             name = "rotate",
             description = "Rotate this node's WireGuard keys without packet loss.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric peer rotate")
     static final class RotateCommand implements Callable<Integer> {
         @Mixin
@@ -221,8 +207,7 @@ final class PeerCommand {
             NodeStore store = nodeOptions.store();
             IdentityStore.Identity identity = store.identity();
             NodeClientFactory.of(store).call("POST", "/v1/nodes/" + identity.node() + "/rotate", null, String.class);
-            nodeOptions.out().println("Started key rotation for node " + identity.name() + ".");
-            nodeOptions.out().flush();
+            nodeOptions.println("Started key rotation for node " + identity.name() + ".");
             return 0;
         }
     }
@@ -231,7 +216,6 @@ final class PeerCommand {
             name = "advertise-routes",
             description = "Advertise subnet routes, or advertise this node as an exit node or hub. Takes effect"
                     + " once an operator approves it with 'fabric node routes' or 'fabric node hub'.",
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric peer advertise-routes 192.168.7.0/24",
                 "  fabric peer advertise-routes 0.0.0.0/0,::/0           act as an exit node",
@@ -250,7 +234,7 @@ final class PeerCommand {
                         + " 'hub' to relay between nodes, or 'none' to advertise nothing.")
         private List<String> routes = List.of();
 
-        @Option(names = "--withdraw", description = "Also withdraw approved routes that are not listed.")
+        @Option(names = "--withdraw", description = "Stop routing approved subnets that this command omits.")
         private boolean withdraw;
 
         @Override
@@ -271,35 +255,29 @@ final class PeerCommand {
             if (!withdraw && !advertised.isEmpty()) {
                 requireApprovedRoutesRetained(store, identity, advertised);
             }
-            ApiRequests.SetRoutesRequest body = new ApiRequests.SetRoutesRequest(
+            var body = new ApiRequests.SetRoutesRequest(
                     advertised.stream().map(Prefix::parse).toList());
             NodeClientFactory.of(store)
                     .call("PUT", "/v1/nodes/" + identity.node() + "/offered-routes", body, String.class);
             store.hostSettings().saveAdvertisedRoutes(body.networks());
+            NodeName name = identity.name();
             if (advertised.isEmpty()) {
-                nodeOptions.out().println(identity.name() + " advertises no routes.");
+                nodeOptions.println(name + " advertises no routes.");
             }
             if (!subnets.isEmpty()) {
-                nodeOptions
-                        .out()
-                        .println(identity.name() + " advertises " + String.join(", ", subnets)
-                                + ". To approve, an operator runs: fabric node routes " + identity.name()
-                                + " --approve " + String.join(",", subnets));
+                nodeOptions.println(name + " advertises " + String.join(", ", subnets)
+                        + ". To approve, an operator runs: fabric node routes " + name + " --approve "
+                        + String.join(",", subnets));
             }
             if (hub) {
-                nodeOptions
-                        .out()
-                        .println(identity.name()
-                                + " is available as a hub. To enable it, an operator runs: fabric node hub "
-                                + identity.name());
+                nodeOptions.println(
+                        name + " is available as a hub. To enable it, an operator runs: fabric node hub " + name);
             }
-            nodeOptions.out().flush();
             return 0;
         }
 
         /**
-         * Fails if a subnet route that an operator has approved would no longer be advertised. Other nodes route that
-         * traffic through this host, and would send it unencrypted once the route is withdrawn.
+         * Refuses to withdraw an approved subnet route, because other nodes would then send its traffic unencrypted.
          */
         private static void requireApprovedRoutesRetained(
                 NodeStore store, IdentityStore.Identity identity, List<String> advertised) throws IOException {
@@ -322,7 +300,6 @@ final class PeerCommand {
             name = "exit-node",
             description = "Use an exit node as the default route. Internet traffic"
                     + " is blocked while the exit node is unreachable.",
-            footerHeading = "%nExamples:%n",
             footer = {"  fabric peer exit-node gw-1", "  fabric peer exit-node off"})
     static final class ExitNodeCommand implements Callable<Integer> {
         @Mixin
@@ -339,16 +316,13 @@ final class PeerCommand {
             NodeStore store = nodeOptions.store();
             if (node.equals("off")) {
                 ExitNodeSelector.clear(store);
-                nodeOptions.out().println("Exit node disabled; this host uses its own default route.");
+                nodeOptions.println("Exit node disabled; this host uses its own default route.");
             } else {
-                nodeOptions
-                        .out()
-                        .println("Internet traffic now goes through "
-                                + ExitNodeSelector.select(store, node).name()
-                                + " and is blocked while that node is unreachable."
-                                + " Run 'fabric peer exit-node off' to disable this.");
+                nodeOptions.println("Internet traffic now goes through "
+                        + ExitNodeSelector.select(store, node).name()
+                        + " and is blocked while that node is unreachable."
+                        + " Run 'fabric peer exit-node off' to disable this.");
             }
-            nodeOptions.out().flush();
             return 0;
         }
     }
@@ -356,7 +330,6 @@ final class PeerCommand {
     @Command(
             name = "hosts-file",
             description = "Enable or disable entries for node names in this host's /etc/hosts.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric peer hosts-file off")
     static final class HostsFileCommand implements Callable<Integer> {
         @Mixin
@@ -370,15 +343,11 @@ final class PeerCommand {
         @Override
         public Integer call() throws IOException {
             if (!setting.equals("on") && !setting.equals("off")) {
-                throw new IllegalArgumentException("value must be 'on' or 'off'");
+                throw new IllegalArgumentException("the hosts-file setting must be 'on' or 'off'");
             }
             nodeOptions.store().hostSettings().saveDnsEnabled(setting.equals("on"));
-            nodeOptions
-                    .out()
-                    .println("The agent will "
-                            + (setting.equals("on") ? "maintain node names in" : "remove node names from")
-                            + " /etc/hosts.");
-            nodeOptions.out().flush();
+            String action = setting.equals("on") ? "maintain node names in" : "remove node names from";
+            nodeOptions.println("The agent will " + action + " /etc/hosts.");
             return 0;
         }
     }
@@ -386,7 +355,6 @@ final class PeerCommand {
     @Command(
             name = "leave",
             description = "Permanently leave the cluster: bring down the tunnel and erase the node's data directory.",
-            footerHeading = "%nExamples:%n",
             footer = {"  fabric peer leave", "  fabric peer leave --force    if the managers no longer exist"})
     static final class LeaveCommand implements Callable<Integer> {
         @Mixin
@@ -411,11 +379,8 @@ final class PeerCommand {
             } else {
                 leave(store);
             }
-            nodeOptions
-                    .out()
-                    .println("Node " + nodeName + " has left the cluster"
-                            + (force ? ". If the cluster still exists, run: fabric node remove " + nodeName : "."));
-            nodeOptions.out().flush();
+            nodeOptions.println("Node " + nodeName + " has left the cluster"
+                    + (force ? ". If the cluster still exists, run: fabric node remove " + nodeName : "."));
             return 0;
         }
 

@@ -1,5 +1,8 @@
 package io.wgfabric.cli;
 
+import static io.wgfabric.cli.ServerCommand.environment;
+import static java.util.Objects.requireNonNull;
+
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.cli.support.ApiClientOptions;
 import io.wgfabric.manager.server.QuorumRecovery;
@@ -8,6 +11,7 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -19,7 +23,6 @@ import picocli.CommandLine.Spec;
         description = "Recover from permanent loss of quorum by making this manager the only one."
                 + " It keeps its state; the other managers are removed and must join as new"
                 + " ones. Run this only on the manager with the highest revision.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  fabric server recover                                 show the plan",
             "  fabric server recover --yes --reason \"two disks failed\"",
@@ -46,13 +49,10 @@ final class RecoverQuorumCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (spec == null) {
-            throw new IllegalStateException("field was not injected by picocli");
-        }
-        PrintWriter out = spec.commandLine().getOut();
+        CommandLine commandLine = requireNonNull(spec).commandLine();
+        PrintWriter out = commandLine.getOut();
         Path directory = ApiClientOptions.resolveDataDir(dataDir);
-        try (QuorumRecovery recovery = QuorumRecovery.open(
-                directory, ServerCommand.environment(spec.commandLine().getErr()))) {
+        try (QuorumRecovery recovery = QuorumRecovery.open(directory, environment(commandLine.getErr()))) {
             QuorumRecovery.RecoveryPlan plan = recovery.plan();
             printPlan(plan, out);
             if (!yes) {
@@ -63,15 +63,21 @@ final class RecoverQuorumCommand implements Callable<Integer> {
             }
             out.flush();
             Revision revision = recovery.execute(currentUser(), reason);
-            out.println();
-            out.println("Recovery complete: epoch " + plan.epoch() + " starts at revision " + revision + " with "
-                    + plan.survivor() + " as the only manager. Start it, then add more managers:");
-            out.println();
-            out.println("    fabric server run --data " + directory);
-            out.println("    fabric token create --role manager --data " + directory);
+            printNextSteps(out, "Recovery", plan.epoch(), revision, plan.survivor(), directory);
             out.flush();
             return 0;
         }
+    }
+
+    /** Tells the user how to start the manager that a recovery or a restore from backup has prepared. */
+    static void printNextSteps(
+            PrintWriter out, String operation, long epoch, Revision revision, Object manager, Path dataDir) {
+        out.println();
+        out.println(operation + " complete: epoch " + epoch + " starts at revision " + revision + " with " + manager
+                + " as the only manager. Start it, then add more managers:");
+        out.println();
+        out.println("    fabric server run --data " + dataDir);
+        out.println("    fabric token create --role manager --data " + dataDir);
     }
 
     private static void printPlan(QuorumRecovery.RecoveryPlan plan, PrintWriter out) {
@@ -90,7 +96,6 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         }
     }
 
-    /** Returns the OS user name to record in the audit log. */
     static String currentUser() {
         String name = System.getProperty("user.name", "");
         String nonBlank = name.isBlank() ? "unknown" : name;

@@ -1,14 +1,18 @@
 package io.wgfabric.cli;
 
+import static java.util.Objects.requireNonNull;
+
 import io.wgfabric.api.common.Revision;
 import io.wgfabric.cli.support.PassphraseOptions;
 import io.wgfabric.manager.server.BackupRestorer;
+import io.wgfabric.manager.server.ServerEnvironment;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -21,7 +25,6 @@ import picocli.CommandLine.Spec;
         name = "restore",
         description = "Create a new manager from a backup after all managers are lost."
                 + " The backup is verified before anything is changed.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  fabric restore fabric.backup --backup-key sealing.key --check",
             "  fabric restore fabric.backup --backup-key sealing.key --name m1",
@@ -57,11 +60,9 @@ final class RestoreBackupCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (spec == null || file == null) {
-            throw new IllegalStateException("field was not injected by picocli");
-        }
-        BackupRestorer restore = BackupRestorer.verify(file, backupKey, passphrase);
-        PrintWriter out = spec.commandLine().getOut();
+        CommandLine commandLine = requireNonNull(spec).commandLine();
+        BackupRestorer restore = BackupRestorer.verify(requireNonNull(file), backupKey, passphrase);
+        PrintWriter out = commandLine.getOut();
         BackupRestorer.BackupSummary contents = restore.summary();
         out.println("Backup verified: cluster " + contents.cluster() + ", epoch " + contents.epoch() + ", revision "
                 + contents.revision() + ", " + contents.nodes() + " nodes, " + contents.tokens() + " tokens, managers "
@@ -72,20 +73,13 @@ final class RestoreBackupCommand implements Callable<Integer> {
             return 0;
         }
         ServerSettings settings = options.settings();
-        Revision revision = restore.execute(
-                options.dataDir(),
-                settings,
-                RecoverQuorumCommand.currentUser(),
-                reason,
-                ServerCommand.environment(spec.commandLine().getErr()).withPassphrase(passphrase));
+        ServerEnvironment environment =
+                ServerCommand.environment(commandLine.getErr()).withPassphrase(passphrase);
+        Path dataDir = options.dataDir();
+        Revision revision = restore.execute(dataDir, settings, RecoverQuorumCommand.currentUser(), reason, environment);
+        RecoverQuorumCommand.printNextSteps(out, "Restore", contents.epoch() + 1, revision, settings.name(), dataDir);
         out.println();
-        out.println("Restore complete: epoch " + (contents.epoch() + 1) + " starts at revision " + revision + " with "
-                + settings.name() + " as the only manager. Start it, then add more managers:");
-        out.println();
-        out.println("    fabric server run --data " + options.dataDir());
-        out.println("    fabric token create --role manager --data " + options.dataDir());
-        out.println();
-        out.println("Peers reconnect automatically if it has a previous manager's address."
+        out.println("Peers reconnect automatically if this manager has a previous manager's address."
                 + " Otherwise, run on each peer: fabric peer run --manager " + settings.advertise() + ":"
                 + settings.advertisedPort());
         out.println("Revocations, quarantines and removals made after the"

@@ -35,9 +35,11 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -48,7 +50,6 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "server",
         description = "Run and maintain a manager on this host.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  fabric server init                     create a cluster on this host",
             "  fabric server join --token TOKEN       add this host as a manager",
@@ -66,7 +67,6 @@ final class ServerCommand {
 
     private static final Logger LOGGER = System.getLogger(ServerCommand.class.getName());
 
-    /** The lifetime of the tokens that {@code init} prints. */
     private static final Duration INITIAL_TOKEN_TTL = Duration.ofHours(24);
 
     static ServerEnvironment environment(PrintWriter err) {
@@ -82,7 +82,6 @@ final class ServerCommand {
                 message -> ConsoleLogging.printMessage(err, java.util.logging.Level.INFO, "", message, null));
     }
 
-    /** Base class of the commands that start a manager and run it until shutdown. */
     abstract static class ManagerLaunchCommand implements Callable<Integer> {
         @Spec
         private @Nullable CommandSpec spec;
@@ -100,20 +99,17 @@ final class ServerCommand {
 
         abstract void printStartupMessage(ManagerServer server, ServerOptions serverOptions, PrintWriter out);
 
-        /** Returns whether the process exits as soon as the manager has started. */
         boolean exitsAfterStart() {
             return false;
         }
 
         @Override
         public Integer call() throws Exception {
-            if (spec == null) {
-                throw new IllegalStateException("field was not injected by picocli");
-            }
             logOptions.apply();
             var unused = NativeCryptoInstaller.install();
-            PrintWriter out = spec.commandLine().getOut();
-            PrintWriter err = spec.commandLine().getErr();
+            CommandLine commandLine = Objects.requireNonNull(spec).commandLine();
+            PrintWriter out = commandLine.getOut();
+            PrintWriter err = commandLine.getErr();
             ManagerServer server =
                     start(options, environment(err, options.replication()).withPassphrase(passphrase));
             if (exitsAfterStart()) {
@@ -123,8 +119,7 @@ final class ServerCommand {
                 }
                 return 0;
             }
-            ManagerApiClientFactory.CachingClientProvider access =
-                    new ManagerApiClientFactory.CachingClientProvider(options.dataDir());
+            var access = new ManagerApiClientFactory.CachingClientProvider(options.dataDir());
             Runnable stopCommandServer =
                     CliDelegationServer.start(options.dataDir(), command -> shareClient(access, command));
             Thread shutdownHook = new Thread(() -> stop(server, stopCommandServer), "fabric-stop");
@@ -137,19 +132,14 @@ final class ServerCommand {
             if (removed) {
                 printError(err, "this manager was removed from the cluster; its data directory can no longer be used");
             } else if (failure != null) {
-                printError(
-                        err,
-                        "this manager stopped: " + ErrorMessages.oneLine(failure)
-                                + "; check the disk and the log above, then run 'fabric server run'");
+                String remedy = "; check the disk and the log above, then run 'fabric server run'";
+                printError(err, "this manager stopped: " + ErrorMessages.oneLine(failure) + remedy);
             }
             removeHook(shutdownHook);
             return removed || failure != null ? 1 : 0;
         }
 
-        /**
-         * Lets a delegated CLI command reuse this process's open connections to the managers. Returns false if the
-         * command cannot run here.
-         */
+        /** Gives a CLI command this process's API client. Returns false if the command cannot run in this process. */
         private static boolean shareClient(ManagerApiClientFactory.CachingClientProvider access, Object command) {
             if (!(command instanceof ApiCommand apiCommand)) {
                 return false;
@@ -172,13 +162,12 @@ final class ServerCommand {
             try {
                 Runtime.getRuntime().removeShutdownHook(shutdownHook);
             } catch (IllegalStateException e) {
-                LOGGER.log(Level.DEBUG, "Shutdown is already in progress");
+                LOGGER.log(Level.DEBUG, "Cannot remove the manager's shutdown hook because the JVM is already exiting");
             }
         }
 
         /**
-         * Stops the manager and exits with status 0. A requested shutdown is not a failure, so this overrides the JVM's
-         * signal exit status.
+         * Stops the manager and exits with status 0 instead of the JVM's signal status, because this is not a failure.
          */
         private static void stop(ManagerServer server, Runnable stopCommandServer) {
             stopCommandServer.run();
@@ -192,7 +181,6 @@ final class ServerCommand {
     @Command(
             name = "init",
             description = "Create a cluster with this host as its first manager, and print the join commands.",
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric server init",
                 "  fabric server init --name m1 --advertise m1.example.net",
@@ -224,14 +212,9 @@ final class ServerCommand {
             ManagerServer server =
                     ManagerServer.init(serverOptions.dataDir(), serverOptions.settings(), pools.pools(), environment);
             if (topology != Topology.MESH) {
-                var unused = server.fabric()
-                        .submit(
-                                Actor.system("init"),
-                                new RequestId("init:mesh"),
-                                new SetMeshPolicy(new MeshSettings(topology, null)))
-                        .toCompletableFuture()
-                        .join()
-                        .orThrow();
+                SetMeshPolicy command = new SetMeshPolicy(new MeshSettings(topology, null));
+                var result = server.fabric().submit(Actor.system("init"), new RequestId("init:mesh"), command);
+                var unused = result.toCompletableFuture().join().orThrow();
             }
             return server;
         }
@@ -269,11 +252,10 @@ final class ServerCommand {
         }
 
         private static IssuedToken issueToken(ManagerServer server, Role role, int uses) {
+            RequestId id = new RequestId(UUID.randomUUID().toString());
+            CreateTokenRequest request = CreateTokenRequest.of(role, INITIAL_TOKEN_TTL, uses);
             return server.tokens()
-                    .issue(
-                            Actor.system("init"),
-                            new RequestId(UUID.randomUUID().toString()),
-                            CreateTokenRequest.of(role, INITIAL_TOKEN_TTL, uses))
+                    .issue(Actor.system("init"), id, request)
                     .toCompletableFuture()
                     .join();
         }
@@ -282,7 +264,6 @@ final class ServerCommand {
     @Command(
             name = "join",
             description = "Join an existing cluster as an additional manager.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric server join --token TOKEN --name m2")
     static final class JoinCommand extends ManagerLaunchCommand {
         @Option(
@@ -322,7 +303,6 @@ final class ServerCommand {
             name = "erase",
             description = "Erase the stopped manager on this host: its tunnel, routing"
                     + " rules, state and keys. Does not notify the cluster.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric server erase --yes")
     static final class EraseCommand implements Callable<Integer> {
         @Mixin
@@ -340,11 +320,8 @@ final class ServerCommand {
                         "manager " + name + " may hold the last copy of the cluster state; back it up, then add --yes");
             }
             ManagerServer.erase(dataDir);
-            nodeOptions
-                    .out()
-                    .println("Erased manager " + name + ". If the cluster still exists, run: fabric node remove "
-                            + name);
-            nodeOptions.out().flush();
+            nodeOptions.println(
+                    "Erased manager " + name + ". If the cluster still exists, run: fabric node remove " + name);
             return 0;
         }
     }
@@ -352,7 +329,6 @@ final class ServerCommand {
     @Command(
             name = "run",
             description = "Run the existing manager on this host. Omitted options keep their previous values.",
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric server run --data /srv/fabric",
                 "  fabric server run --advertise 10.1.0.1 --manager 10.1.0.2   after IP changes",
@@ -364,11 +340,8 @@ final class ServerCommand {
         @Override
         ManagerServer start(ServerOptions serverOptions, ServerEnvironment environment) throws IOException {
             Path dataDir = serverOptions.dataDir();
-            return ManagerServer.run(
-                    dataDir,
-                    serverOptions.applyTo(ManagerServer.settings(dataDir)),
-                    managerOption.addresses(),
-                    environment);
+            ServerSettings settings = serverOptions.applyTo(ManagerServer.settings(dataDir));
+            return ManagerServer.run(dataDir, settings, managerOption.addresses(), environment);
         }
 
         @Override

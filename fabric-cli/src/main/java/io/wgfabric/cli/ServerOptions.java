@@ -13,10 +13,7 @@ import picocli.CommandLine.Option;
 
 /** Command-line options of a manager. An omitted option takes its default, or on a restart its previous value. */
 final class ServerOptions {
-    /**
-     * The minimum accepted Raft election timeout. Below the minimum, a GC pause triggers an election; above the
-     * maximum, failover takes too long.
-     */
+    /** The shortest allowed Raft election timeout. With a shorter one, a GC pause would trigger an election. */
     private static final int MIN_ELECTION_TIMEOUT_MILLIS = 50;
 
     private static final int MAX_ELECTION_TIMEOUT_MILLIS = 60_000;
@@ -65,7 +62,8 @@ final class ServerOptions {
     @Option(
             names = "--spare-port",
             paramLabel = "PORT",
-            description = "UDP port for WireGuard during key rotation. Default: --wireguard-port + 1.")
+            description = "UDP port of the standby WireGuard interface that carries traffic during key rotation."
+                    + " Default: --wireguard-port + 1.")
     private @Nullable Integer sparePort;
 
     @Option(
@@ -80,7 +78,7 @@ final class ServerOptions {
             description = "WireGuard interface name, for a new manager only. Default: wgf0.")
     private @Nullable String interfaceName;
 
-    @Option(names = "--no-tunnel", description = "Run without a WireGuard interface, which does not require root.")
+    @Option(names = "--no-tunnel", description = "Run the manager without WireGuard, so that it needs no root.")
     private boolean noTunnel;
 
     @Option(
@@ -91,10 +89,7 @@ final class ServerOptions {
                     + " (env FABRIC_ELECTION_TIMEOUT). Default: adapts to the network.")
     private @Nullable Integer electionTimeout;
 
-    /**
-     * Returns a factory for the Raft log, with the election timeout given on the command line. The election timeout is
-     * not persisted, so it applies only to this run.
-     */
+    /** Returns a factory for the Raft log. Unlike the other options, the election timeout is not persisted. */
     ReplicatedLogFactory replication() {
         if (electionTimeout == null) {
             return ReplicatedLogFactory::jgroups;
@@ -110,7 +105,6 @@ final class ServerOptions {
         return ApiClientOptions.resolveDataDir(dataDir);
     }
 
-    /** Returns the settings of a new manager. */
     ServerSettings settings() {
         String address = advertise == null ? HostPort.detectLocalAddress() : advertise;
         int mainPort = orDefault(wireguardPort, ServerSettings.DEFAULT_WIREGUARD_PORT);
@@ -128,7 +122,7 @@ final class ServerOptions {
                 true));
     }
 
-    /** Returns the given settings with the specified options applied. */
+    /** Returns the given settings, overridden by the options on the command line. */
     ServerSettings applyTo(ServerSettings previous) {
         int newPort = orDefault(port, previous.port());
         // The advertised port follows the listen port, unless they already differ because of port forwarding.

@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 final class SetupOnlyOption {
     @Option(
             names = "--setup-only",
-            description = "Exit once this node is a cluster member. Start it later with 'run' or systemd.")
+            description = "Set up this node and exit. Start it later with systemd or the 'run' subcommand.")
     private boolean enabled;
 
     boolean isEnabled() {

@@ -3,6 +3,7 @@ package io.wgfabric.cli;
 import io.wgfabric.cli.support.NodeNameCompleter;
 import java.io.PrintWriter;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.AutoComplete;
@@ -15,7 +16,6 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "completion",
         description = "Print a shell completion script for bash or zsh.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  source <(fabric completion bash)",
             "  fabric completion bash > /etc/bash_completion.d/fabric",
@@ -23,12 +23,10 @@ import picocli.CommandLine.Spec;
         })
 final class ShellCompletionCommand implements Callable<Integer> {
 
-    /** The supported shells. One script serves both; in zsh it enables bash completion compatibility. */
     enum Shell {
         BASH,
         ZSH;
 
-        /** Returns the lowercase name used on the command line. */
         @Override
         public String toString() {
             return name().toLowerCase(Locale.ROOT);
@@ -44,10 +42,7 @@ final class ShellCompletionCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        if (spec == null) {
-            throw new IllegalStateException("field was not injected by picocli");
-        }
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
         out.print(NodeNameCompleter.expandPlaceholders(AutoComplete.bash("fabric", FabricCommand.commandLine())));
         out.flush();
         return 0;

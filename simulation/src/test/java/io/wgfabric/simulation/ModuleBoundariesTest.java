@@ -25,82 +25,75 @@ final class ModuleBoundariesTest {
                 .importPackages("io.wgfabric");
     }
 
-    @Test
-    void apiDependsOnlyOnJdk() {
+    private static void assertNoDependency(String source, String... forbidden) {
+        noClasses()
+                .that()
+                .resideInAPackage(source)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(forbidden)
+                .check(productionClasses);
+    }
+
+    private static void assertOnlyJdkDependencies(String source) {
         classes()
                 .that()
-                .resideInAPackage("io.wgfabric.api..")
+                .resideInAPackage(source)
                 .should()
                 .onlyDependOnClassesThat()
-                .resideInAnyPackage("io.wgfabric.api..", "java..", "org.jspecify.annotations..")
+                .resideInAnyPackage(source, "java..", "org.jspecify.annotations..")
                 .check(productionClasses);
+    }
+
+    @Test
+    void apiDependsOnlyOnJdk() {
+        assertOnlyJdkDependencies("io.wgfabric.api..");
     }
 
     @Test
     void coreDoesNotDependOnRaftAgentOrServer() {
-        noClasses()
-                .that()
-                .resideInAPackage("io.wgfabric.core..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(
-                        "io.wgfabric.jgroups..",
-                        "io.wgfabric.agent..",
-                        "io.wgfabric.manager..",
-                        "io.wgfabric.javalin..",
-                        "io.wgfabric.cli..",
-                        "io.wgfabric.simulation..",
-                        "org.jgroups..",
-                        "io.javalin..",
-                        "picocli..")
-                .check(productionClasses);
+        assertNoDependency(
+                "io.wgfabric.core..",
+                "io.wgfabric.jgroups..",
+                "io.wgfabric.agent..",
+                "io.wgfabric.manager..",
+                "io.wgfabric.javalin..",
+                "io.wgfabric.cli..",
+                "io.wgfabric.simulation..",
+                "org.jgroups..",
+                "io.javalin..",
+                "picocli..");
     }
 
     @Test
     void replicationDoesNotDependOnAgentOrServer() {
-        noClasses()
-                .that()
-                .resideInAPackage("io.wgfabric.jgroups..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(
-                        "io.wgfabric.agent..",
-                        "io.wgfabric.manager..",
-                        "io.wgfabric.javalin..",
-                        "io.wgfabric.cli..",
-                        "io.wgfabric.simulation..",
-                        "io.javalin..")
-                .check(productionClasses);
+        assertNoDependency(
+                "io.wgfabric.jgroups..",
+                "io.wgfabric.agent..",
+                "io.wgfabric.manager..",
+                "io.wgfabric.javalin..",
+                "io.wgfabric.cli..",
+                "io.wgfabric.simulation..",
+                "io.javalin..");
     }
 
     @Test
     void agentDoesNotDependOnRaftOrServer() {
-        noClasses()
-                .that()
-                .resideInAPackage("io.wgfabric.agent..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(
-                        "io.wgfabric.jgroups..",
-                        "io.wgfabric.manager..",
-                        "io.wgfabric.javalin..",
-                        "io.wgfabric.cli..",
-                        "io.wgfabric.simulation..",
-                        "org.jgroups..",
-                        "io.javalin..",
-                        "org.eclipse.jetty..")
-                .check(productionClasses);
+        assertNoDependency(
+                "io.wgfabric.agent..",
+                "io.wgfabric.jgroups..",
+                "io.wgfabric.manager..",
+                "io.wgfabric.javalin..",
+                "io.wgfabric.cli..",
+                "io.wgfabric.simulation..",
+                "org.jgroups..",
+                "io.javalin..",
+                "org.eclipse.jetty..");
     }
 
     @Test
     void agentDoesNotDependOnManagerLogic() {
-        noClasses()
-                .that()
-                .resideInAPackage("io.wgfabric.agent..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAPackage("io.wgfabric.core.manager..")
-                .check(productionClasses);
+        assertNoDependency("io.wgfabric.agent..", "io.wgfabric.core.manager..");
     }
 
     @Test
@@ -118,29 +111,19 @@ final class ModuleBoundariesTest {
 
     @Test
     void managerDoesNotDependOnWebOrCliFrameworks() {
-        noClasses()
-                .that()
-                .resideInAPackage("io.wgfabric.manager..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(
-                        "io.wgfabric.javalin..",
-                        "io.wgfabric.cli..",
-                        "io.javalin..",
-                        "org.eclipse.jetty..",
-                        "picocli..")
-                .check(productionClasses);
+        assertNoDependency(
+                "io.wgfabric.manager..",
+                "io.wgfabric.javalin..",
+                "io.wgfabric.cli..",
+                "io.javalin..",
+                "org.eclipse.jetty..",
+                "picocli..");
     }
 
     @Test
     void serverDoesNotDependOnTestKit() {
-        noClasses()
-                .that()
-                .resideInAnyPackage("io.wgfabric.javalin..", "io.wgfabric.cli..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("io.wgfabric.simulation..")
-                .check(productionClasses);
+        assertNoDependency("io.wgfabric.javalin..", "io.wgfabric.simulation..");
+        assertNoDependency("io.wgfabric.cli..", "io.wgfabric.simulation..");
     }
 
     @Test
@@ -161,13 +144,7 @@ final class ModuleBoundariesTest {
 
     @Test
     void linearizabilityCheckerDependsOnlyOnJdk() {
-        classes()
-                .that()
-                .resideInAPackage("io.wgfabric.simulation.history..")
-                .should()
-                .onlyDependOnClassesThat()
-                .resideInAnyPackage("io.wgfabric.simulation.history..", "java..", "org.jspecify.annotations..")
-                .check(productionClasses);
+        assertOnlyJdkDependencies("io.wgfabric.simulation.history..");
     }
 
     @Test

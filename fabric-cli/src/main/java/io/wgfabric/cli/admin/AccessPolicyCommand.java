@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -26,7 +27,6 @@ import tools.jackson.databind.JsonNode;
 @Command(
         name = "policy",
         description = "Manage the access policy (ACL). Without a policy, all traffic between nodes is allowed.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  fabric policy set policy.yaml",
             "  fabric policy explain web-1 db-1 tcp/5432",
@@ -40,7 +40,6 @@ import tools.jackson.databind.JsonNode;
     AccessPolicyCommand.RevertCommand.class
 })
 public final class AccessPolicyCommand {
-    /** The largest policy that the managers accept, in bytes. */
     private static final long MAX_BYTES = 64 << 10;
 
     private static AccessPolicy read(Path file) throws IOException {
@@ -50,17 +49,15 @@ public final class AccessPolicyCommand {
     @Command(
             name = "set",
             description = "Apply an access policy if its tests pass. Traffic that no rule allows is denied.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric policy set policy.yaml")
     static final class SetCommand extends ApiCommand {
         @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/POLICY.md.")
         private Path file = Path.of("");
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             AccessPolicy policy = read(file);
             printer.print(client.api().setPolicy(policy), effect -> "Applied the policy: " + formatSummary(effect));
-            return 0;
         }
     }
 
@@ -84,41 +81,37 @@ public final class AccessPolicyCommand {
     @Command(
             name = "test",
             description = "Run a policy's tests and show its impact without applying it.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric policy test policy.yaml")
     static final class TestCommand extends ApiCommand {
         @Parameters(paramLabel = "FILE", description = "Policy file in YAML or JSON. See docs/POLICY.md.")
         private Path file = Path.of("");
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             AccessPolicy policy = read(file);
             Response<PolicyImpact> response = client.api().testPolicy(policy);
             List<String> failures = response.value().failures();
-            printer.print(response, effect -> {
-                StringBuilder text = new StringBuilder();
-                failures.forEach(failure -> text.append(failure).append('\n'));
-                return text + (failures.isEmpty() ? "The policy is valid: " + formatSummary(effect) : "");
-            });
-            return failures.isEmpty() ? 0 : 1;
+            String failureLines =
+                    failures.stream().map(failure -> failure + "\n").collect(Collectors.joining());
+            printer.print(
+                    response,
+                    effect -> failures.isEmpty() ? "The policy is valid: " + formatSummary(effect) : failureLines);
+            exitStatus = failures.isEmpty() ? 0 : 1;
         }
     }
 
     @Command(
             name = "show",
-            description = "Show the active policy in the format of 'fabric policy"
+            description = "Show the active access policy in the format of 'fabric policy"
                     + " set', and any nodes that do not enforce it.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric policy show > policy.yaml")
     static final class ShowCommand extends ApiCommand {
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             Response<PolicyResponse> response = client.api().getPolicy();
             printer.print(response, active -> format(active, response.json().path("policy")));
-            return 0;
         }
 
-        /** @param policy the policy as received, so that the output omits no unknown field */
         private static String format(PolicyResponse active, JsonNode policy) {
             if (active.policy() == null) {
                 return "# No policy is set: all traffic between nodes is allowed.\n";
@@ -135,7 +128,6 @@ public final class AccessPolicyCommand {
     @Command(
             name = "explain",
             description = "Show whether a connection is allowed, and by which rule.",
-            footerHeading = "%nExamples:%n",
             footer = {"  fabric policy explain web-1 db-1 tcp/5432", "  fabric policy explain web-1 192.168.7.9 icmp"})
     static final class ExplainCommand extends ApiCommand {
         @Parameters(index = "0", paramLabel = "FROM", description = "Source: a node name, ID or address.")
@@ -155,22 +147,20 @@ public final class AccessPolicyCommand {
         private String port = "";
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(
                     client.api().explainPolicy(from, to, port),
                     verdict -> (verdict.open() ? "allowed: " : "denied: ") + verdict.why() + '\n');
-            return 0;
         }
     }
 
     @Command(
             name = "history",
-            description = "List recent policy versions. The last one is active.",
-            footerHeading = "%nExamples:%n",
+            description = "List recent versions of the access policy. The last one is active.",
             footer = "  fabric policy history")
     static final class HistoryCommand extends ApiCommand {
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(client.api().listPolicyVersions(), versions -> {
                 Instant now = Instant.now();
                 TextTable table = new TextTable("VERSION", "CREATED", "AUTHOR", "RULES");
@@ -181,14 +171,12 @@ public final class AccessPolicyCommand {
                         Objects.toString(version.rules(), "none (allow all)")));
                 return table.toString();
             });
-            return 0;
         }
     }
 
     @Command(
             name = "revert",
-            description = "Restore an earlier policy as a new version.",
-            footerHeading = "%nExamples:%n",
+            description = "Restore an earlier access policy as a new version.",
             footer = {"  fabric policy revert", "  fabric policy revert 0      remove the policy and allow all traffic"
             })
     static final class RevertCommand extends ApiCommand {
@@ -200,7 +188,7 @@ public final class AccessPolicyCommand {
         private @Nullable Integer version;
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             FabricClient api = client.api();
             Response<List<PolicyVersionInfo>> history = api.listPolicyVersions();
             List<Integer> versions =
@@ -218,7 +206,6 @@ public final class AccessPolicyCommand {
                     effect -> policy.isMissingNode()
                             ? "Removed the policy: all traffic between nodes is allowed.\n" + formatImpact(effect)
                             : "Restored policy version " + target + ": " + formatSummary(effect));
-            return 0;
         }
     }
 }

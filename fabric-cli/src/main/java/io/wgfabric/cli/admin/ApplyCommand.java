@@ -32,7 +32,6 @@ import tools.jackson.databind.JsonNode;
 @Command(
         name = "apply",
         description = "Apply a configuration file to the cluster. Shows a plan first and changes only what differs.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  fabric apply fabric.yaml --dry-run        show the plan without applying it",
             "  fabric apply fabric.yaml --secrets new    write new secrets to ./new",
@@ -56,15 +55,10 @@ public final class ApplyCommand extends ApiCommand {
     @Mixin
     private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
-    /**
-     * The result of {@code fabric apply}, as printed in JSON or YAML.
-     *
-     * @param files the secret files that were written
-     */
     private record ApplyResult(boolean changed, List<String> steps, List<String> notes, List<String> files) {}
 
     @Override
-    public Integer call() throws IOException {
+    protected void run() throws IOException {
         ClusterConfig desired = ClusterConfig.read(file);
         ApplyPlan plan = new ApplyPlan(new ClusterConfigSnapshot(client.api()), desired);
         List<ApplyPlan.Step> steps = plan.steps();
@@ -85,9 +79,9 @@ public final class ApplyCommand extends ApiCommand {
                 try {
                     execute(steps.get(completed)).ifPresent(secretFile -> files.add(secretFile.toString()));
                 } catch (FabricClientException | IOException e) {
+                    String progress = completed + " of " + formatChangeCount(steps);
                     throw new IOException(
-                            "step '" + lines.get(completed) + "' failed after " + completed + " of "
-                                    + formatChangeCount(steps) + ": " + e.getMessage()
+                            "step '" + lines.get(completed) + "' failed after " + progress + ": " + e.getMessage()
                                     + "; fix the problem and apply the file again",
                             e);
                 }
@@ -99,14 +93,12 @@ public final class ApplyCommand extends ApiCommand {
                         ? "No changes.\n"
                         : formatChangeCount(steps) + (shouldApply ? " applied." : " planned; nothing was changed.")
                                 + (files.isEmpty() ? "" : " New secrets: " + String.join(", ", files)) + "\n");
-        return 0;
     }
 
     private static String formatChangeCount(List<ApplyPlan.Step> steps) {
         return steps.size() + (steps.size() == 1 ? " change" : " changes");
     }
 
-    /** Runs the new policy's tests before any change. */
     private void requirePassingPolicy(@Nullable AccessPolicy policy) throws IOException {
         List<String> failures = policy == null
                 ? List.of()
@@ -118,8 +110,7 @@ public final class ApplyCommand extends ApiCommand {
     }
 
     /**
-     * Fails if the caller is not an admin or would be revoked by the configuration file. The apply would otherwise fail
-     * partway.
+     * Fails unless the caller is an admin and remains one under the new configuration. Applying it would stop midway.
      */
     private void requireRetainedAdmin(ClusterConfig desired) throws IOException {
         SessionInfo session = client.api().getSignInOptions().value().session();
@@ -159,7 +150,6 @@ public final class ApplyCommand extends ApiCommand {
         return Objects.requireNonNull(secretsDir).resolve(name + ".json");
     }
 
-    /** Executes a step and returns the secret file that it created, if any. */
     private Optional<Path> execute(ApplyPlan.Step step) throws IOException {
         if (step instanceof ApplyPlan.CreateOperatorStep create) {
             var unused = OperatorCommand.create(client.api(), create.name(), create.access(), credentialFile(create));
@@ -173,8 +163,7 @@ public final class ApplyCommand extends ApiCommand {
     }
 
     /**
-     * Creates a token, and revokes it if it cannot be saved. Otherwise the next plan would treat the lost token as
-     * available.
+     * Creates a join token and saves it to a file. Revokes it if saving fails, or later plans would count it as usable.
      */
     private Path createToken(CreateTokenRequest request) throws IOException {
         CreateTokenResponse created = client.api().createToken(request).value();
@@ -193,14 +182,12 @@ public final class ApplyCommand extends ApiCommand {
             name = "export",
             description =
                     "Print the cluster configuration in the format of 'fabric apply'. The output contains no secrets.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric export > fabric.yaml")
     public static final class ExportCommand extends ApiCommand {
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             JsonNode cluster = ClusterConfig.toTree(new ClusterConfigSnapshot(client.api()).export());
             printer.print(cluster, () -> YamlCodec.format(cluster));
-            return 0;
         }
     }
 }

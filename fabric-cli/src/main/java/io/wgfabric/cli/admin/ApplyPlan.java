@@ -37,11 +37,11 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The API requests that make a cluster match a configuration file, in dependency order. Planning makes no requests. The
- * policy is applied right after the tags, so that it is active before any new route or token.
+ * The API requests that make a cluster match a configuration file, in dependency order. The access policy comes right
+ * after the tags, so that it is active before any new route or token.
  */
 final class ApplyPlan {
-    /** One change in the plan. Its text starts with {@code +}, {@code -} or {@code ~}. */
+    /** One change to the cluster. Its text starts with {@code +} (add), {@code -} (remove) or {@code ~} (modify). */
     sealed interface Step {
         String text();
     }
@@ -84,15 +84,11 @@ final class ApplyPlan {
         return List.copyOf(steps);
     }
 
-    /**
-     * Returns notes on the configuration differences that cannot be applied yet. A later plan includes them once they
-     * can be.
-     */
     List<String> notes() {
         return List.copyOf(notes);
     }
 
-    /** Returns the new policy, unless there is none or planned tag changes could affect the results of its tests. */
+    /** Returns the new access policy if its tests can run before any change is applied, and otherwise null. */
     @Nullable AccessPolicy testablePolicy() {
         return testablePolicy;
     }
@@ -112,20 +108,15 @@ final class ApplyPlan {
     }
 
     private void planReservations(SortedMap<String, SortedSet<Address>> desired) {
-        forEachMissing(
-                live.reservations,
-                desired,
-                (name, address) ->
-                        addRequest("- reservation " + address + " for " + name, api -> api.releaseAddress(address)));
-        forEachMissing(
-                desired,
-                live.reservations,
-                (name, address) -> addRequest(
-                        "+ reservation " + address + " for " + name,
-                        api -> api.reserveAddress(address, new NodeName(name))));
+        BiConsumer<String, Address> release = (name, address) ->
+                addRequest("- reservation " + address + " for " + name, api -> api.releaseAddress(address));
+        BiConsumer<String, Address> reserve = (name, address) -> addRequest(
+                "+ reservation " + address + " for " + name, api -> api.reserveAddress(address, new NodeName(name)));
+        forEachMissing(live.reservations, desired, release);
+        forEachMissing(desired, live.reservations, reserve);
     }
 
-    /** Calls the action for each item that is in {@code source} but not in {@code others} under the same name. */
+    /** Calls the action for each (name, item) that is in {@code source} but not in {@code others}. */
     private static <T> void forEachMissing(
             Map<String, SortedSet<T>> source, Map<String, SortedSet<T>> others, BiConsumer<String, T> action) {
         source.forEach((name, items) -> items.stream()
@@ -137,7 +128,6 @@ final class ApplyPlan {
         return Objects.requireNonNull(live.nodes.get(name));
     }
 
-    /** @param request receives the client and the node's ID */
     private void addNodeUpdate(String name, String description, BiConsumer<FabricClient, String> request) {
         String id = node(name).id().text();
         addRequest("~ node " + name + ": " + description, api -> request.accept(api, id));
@@ -150,10 +140,7 @@ final class ApplyPlan {
         }
     }
 
-    /**
-     * Plans the request that changes whether a node is a hub in the hub-and-spoke topology. Hubs are added before the
-     * topology changes and removed afterwards.
-     */
+    /** Plans making a node a hub, or the reverse. Hubs are added before the topology changes and removed afterwards. */
     private void planHub(String name, NodeConfig desired, boolean hub) {
         NodeInfo node = node(name);
         boolean manager = ClusterConfigSnapshot.isManager(node);
@@ -237,7 +224,7 @@ final class ApplyPlan {
 
     private void addRecord(String name, String target) {
         if (new DnsRecord(new NodeName(name), target).address() == null && !live.nodes.containsKey(target)) {
-            notes.add("record " + name + " is deferred until node " + target + " joins");
+            notes.add("DNS record " + name + " is deferred until node " + target + " joins");
         } else {
             addRequest("+ record " + name + " " + target, api -> api.addDnsRecord(new NodeName(name), target));
         }

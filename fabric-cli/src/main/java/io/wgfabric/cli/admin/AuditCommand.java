@@ -33,7 +33,6 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
         name = "audit",
         description = "Show the latest audit log entries: who did what, when, and with what outcome.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  fabric audit --limit 20",
             "  fabric audit --after 4711 -o json",
@@ -47,10 +46,7 @@ import tools.jackson.databind.node.ObjectNode;
 public final class AuditCommand extends ApiCommand {
     private static final long POLL_INTERVAL_MILLIS = 1_000;
 
-    /**
-     * The number of consecutive failed requests after which {@code --follow} gives up. Each takes 6 s plus an
-     * increasing backoff.
-     */
+    /** The number of failed requests in a row after which {@code fabric audit --follow} gives up. */
     private static final int MAX_CONSECUTIVE_FAILURES = 10;
 
     @Spec
@@ -81,7 +77,7 @@ public final class AuditCommand extends ApiCommand {
     @Option(
             names = "--cursor-file",
             paramLabel = "FILE",
-            description = "With --follow: cursor file that stores the number of the last entry"
+            description = "With --follow: file that stores the number of the last entry"
                     + " printed, so that an interrupted export resumes without gaps.")
     private @Nullable Path cursorFile;
 
@@ -91,13 +87,13 @@ public final class AuditCommand extends ApiCommand {
                     "Verify the hash chain of the audit log to detect tampering, and report the first invalid entry.")
     private boolean verify;
 
-    @Option(names = "--file", paramLabel = "FILE", description = "With --verify: verify an exported file offline.")
+    @Option(names = "--file", paramLabel = "FILE", description = "With --verify: verify an exported audit log.")
     private @Nullable Path file;
 
     private long savedCursor;
 
     @Override
-    public Integer call() throws IOException {
+    protected void run() throws IOException {
         if (spec != null && ((cursorFile != null && !follow) || (file != null && !verify) || (verify && follow))) {
             throw new ParameterException(
                     spec.commandLine(),
@@ -105,18 +101,20 @@ public final class AuditCommand extends ApiCommand {
                             + " cannot be combined with --verify; see 'fabric audit --help'");
         }
         if (verify) {
-            return verify();
+            verify();
+        } else if (follow) {
+            follow();
+        } else {
+            list();
         }
-        return follow ? follow() : list();
     }
 
-    private int list() throws IOException {
+    private void list() throws IOException {
         Response<AuditPage> page = client.api().readAuditLog(nodeLog, after, limit);
         printer.print(page.json().path("items"), () -> table(page.value().items(), printer.isWide()));
-        return 0;
     }
 
-    private int verify() throws IOException {
+    private void verify() throws IOException {
         AuditLogReader reader = new AuditLogReader(nodeLog, 0);
         if (file == null) {
             reader.readToEnd(client.api(), line -> {});
@@ -142,10 +140,9 @@ public final class AuditCommand extends ApiCommand {
                                 : "Entries before " + first.number()
                                         + " are not included; verify them from earlier exports.\n")
                         + "Latest hash  " + newest.hash().hex() + "\n");
-        return 0;
     }
 
-    private int follow() throws IOException {
+    private void follow() throws IOException {
         AuditLogReader reader = new AuditLogReader(
                 nodeLog, cursorFile != null ? readCursor(cursorFile) : after == null ? tailCursor() : after);
         int failures = 0;
@@ -166,10 +163,8 @@ public final class AuditCommand extends ApiCommand {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        return 0;
     }
 
-    /** Returns the entry number after which to resume, or 0 if the cursor file does not exist yet. */
     private static long readCursor(Path cursorFile) throws IOException {
         try {
             return Long.parseLong(Files.readString(cursorFile).strip());
@@ -181,10 +176,7 @@ public final class AuditCommand extends ApiCommand {
         }
     }
 
-    /**
-     * Saves the number of the last printed audit entry to the cursor file. Saving after printing means that an
-     * interruption may repeat entries but never skips any.
-     */
+    /** Saves the number of the last printed entry. An interruption before this may repeat entries, but skips none. */
     private void saveCursor(AuditLogReader reader) throws IOException {
         AuditEntry newest = reader.verifier().last();
         if (cursorFile != null && newest != null && newest.number() != savedCursor) {
@@ -193,7 +185,7 @@ public final class AuditCommand extends ApiCommand {
         }
     }
 
-    /** Returns the cursor from which following starts: {@code limit} entries before the end. */
+    /** Returns the number of the audit entry that precedes the last {@code limit} entries. */
     private long tailCursor() throws IOException {
         List<AuditEntry> items =
                 client.api().readAuditLog(nodeLog, null, limit).value().items();
@@ -202,13 +194,10 @@ public final class AuditCommand extends ApiCommand {
 
     private void printEntry(AuditLogReader.ExportLine line) {
         AuditEntry entry = line.entry();
-        printer.out()
-                .println(
-                        printer.isJson()
-                                ? line.json()
-                                : entry.number() + "  " + entry.time() + "  "
-                                        + entry.actor().id() + "  " + entry.action() + "  " + entry.subject() + "  "
-                                        + entry.outcome() + "  " + entry.detail());
+        String text =
+                entry.number() + "  " + entry.time() + "  " + entry.actor().id() + "  " + entry.action() + "  "
+                        + entry.subject() + "  " + entry.outcome() + "  " + entry.detail();
+        printer.out().println(printer.isJson() ? line.json() : text);
         printer.out().flush();
     }
 
@@ -232,15 +221,13 @@ public final class AuditCommand extends ApiCommand {
         return table.toString();
     }
 
-    /** Implements {@code fabric audit export}. */
     @Command(
             name = "export",
             description = "Verify all retained audit entries and write them to a file as JSON Lines.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric audit export audit.jsonl")
     static final class ExportCommand extends ApiCommand {
         @Parameters(paramLabel = "FILE", description = "Output file. Must not exist.")
-        private @Nullable Path file;
+        private Path file = Path.of("");
 
         @Option(names = "--nodes", description = "Export the separate log of changes that nodes made themselves.")
         private boolean nodeLog;
@@ -252,10 +239,7 @@ public final class AuditCommand extends ApiCommand {
         private long after;
 
         @Override
-        public Integer call() throws IOException {
-            if (file == null) {
-                throw new IllegalStateException("field was not injected by picocli");
-            }
+        protected void run() throws IOException {
             if (Files.exists(file)) {
                 throw new IOException(file + " already exists; choose another file");
             }
@@ -266,12 +250,11 @@ public final class AuditCommand extends ApiCommand {
             AtomicFiles.write(file, lines.toByteArray());
             AuditEntry newest = reader.verifier().last();
             String message = newest == null
-                    ? "No matching entries; " + file + " is empty."
+                    ? "No matching audit entries; " + file + " is empty."
                     : "Wrote entries up to " + newest.number() + " to " + file + "; latest hash "
                             + newest.hash().hex() + ".";
             printer.out().println(message);
             printer.out().flush();
-            return 0;
         }
     }
 }

@@ -10,6 +10,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 import tools.jackson.core.JacksonException;
 
 /** Reads the audit log from the managers, page by page, or from an export file, and verifies each entry. */
@@ -23,21 +24,10 @@ final class AuditLogReader {
         }
     }
 
-    /** Receives each verified line, in order. */
-    interface LineHandler {
-        void handle(ExportLine line);
-    }
-
     private final AuditVerifier verifier = new AuditVerifier();
     private final boolean nodeLog;
     private long cursor;
 
-    /**
-     * Creates a reader that starts after the given audit entry.
-     *
-     * @param nodeLog whether to read the separate log of node-initiated changes
-     * @param after the entry number after which to start
-     */
     AuditLogReader(boolean nodeLog, long after) {
         this.nodeLog = nodeLog;
         cursor = after;
@@ -48,12 +38,9 @@ final class AuditLogReader {
     }
 
     /**
-     * Reads up to the latest entry from any reachable manager. After a failure, the next call resumes where this one
-     * stopped.
-     *
-     * @throws BrokenChainException if an entry fails verification
+     * Reads and verifies audit entries up to the latest. After a failure, the next call resumes where this one stopped.
      */
-    void readToEnd(FabricClient client, LineHandler handler) throws BrokenChainException {
+    void readToEnd(FabricClient client, Consumer<ExportLine> handler) throws BrokenChainException {
         AuditPage page;
         do {
             page = client.readAuditLog(nodeLog, cursor, PAGE_SIZE).value();
@@ -65,8 +52,7 @@ final class AuditLogReader {
         } while (page.items().size() == PAGE_SIZE);
     }
 
-    /** Reads an export file. */
-    void readFile(Path file, LineHandler handler) throws IOException {
+    void readFile(Path file, Consumer<ExportLine> handler) throws IOException {
         try (BufferedReader in = Files.newBufferedReader(file)) {
             long lineNumber = 0;
             for (String text = in.readLine(); text != null; text = in.readLine()) {
@@ -83,16 +69,15 @@ final class AuditLogReader {
         }
     }
 
-    private void verifyAndHandle(ExportLine line, LineHandler handler) throws BrokenChainException {
+    private void verifyAndHandle(ExportLine line, Consumer<ExportLine> handler) throws BrokenChainException {
         String error = verifier.check(line.before(), line.entry());
         if (error != null) {
             throw new BrokenChainException("audit log verification failed: " + error);
         }
         cursor = line.entry().number();
-        handler.handle(line);
+        handler.accept(line);
     }
 
-    /** Thrown when an audit entry does not match the hash chain. The one-line message identifies the entry. */
     static final class BrokenChainException extends IOException {
         private static final long serialVersionUID = 1L;
 

@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -26,7 +27,6 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "backup",
         description = "Write an encrypted backup of the cluster state to a file. The cluster stays online.",
-        footerHeading = "%nExamples:%n",
         footer = "  fabric backup fabric-$(date +%%F).backup")
 public final class BackupCommand implements Callable<Integer> {
     private static final Duration DOWNLOAD_TIMEOUT = Duration.ofMinutes(5);
@@ -38,13 +38,10 @@ public final class BackupCommand implements Callable<Integer> {
     private ApiClientOptions client = new ApiClientOptions();
 
     @Parameters(paramLabel = "FILE", description = "Output file. Must not exist.")
-    private @Nullable Path file;
+    private Path file = Path.of("");
 
     @Override
     public Integer call() throws IOException {
-        if (spec == null || file == null) {
-            throw new IllegalStateException("field was not injected by picocli");
-        }
         if (Files.exists(file)) {
             throw new IOException(file + " already exists; choose another file");
         }
@@ -54,7 +51,7 @@ public final class BackupCommand implements Callable<Integer> {
         }
         Backup.Header header = Backup.parse(bytes).header();
         AtomicFiles.write(file, bytes);
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
         out.println("Backup of cluster " + header.cluster() + ", epoch " + header.epoch() + ", revision "
                 + header.revision() + ": " + bytes.length + " bytes in " + file + ".");
         out.println("State digest  " + header.digest().hex());
@@ -80,7 +77,7 @@ public final class BackupCommand implements Callable<Integer> {
             throw new IOException("backup download failed or timed out; nothing was written, try again", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
+            throw new IOException("backup download was interrupted; nothing was written", e);
         }
     }
 }

@@ -53,10 +53,7 @@ public record ClusterConfig(
         @Nullable SortedMap<String, String> operators,
         @Nullable JsonNode policy,
         @Nullable JsonNode signIn) {
-    /**
-     * The value {@code none}, which removes a setting when used in the configuration file. An empty value is rejected
-     * instead, because it is usually a mistake.
-     */
+    /** The value that removes a setting in the configuration file. An empty value is rejected as a likely mistake. */
     static final JsonNode NONE = StringNode.valueOf("none");
 
     private static final long MAX_BYTES = 2 << 20;
@@ -77,11 +74,7 @@ public record ClusterConfig(
         }
     }
 
-    /**
-     * The mesh-wide settings: topology, key rotation and pre-shared keys.
-     *
-     * @param rotateEvery the key rotation interval, such as {@code 30d}; null for never
-     */
+    /** Mesh-wide settings. {@code rotateEvery} is the key rotation interval, such as {@code 30d}, or null for never. */
     record MeshConfig(
             String topology,
             @Nullable String rotateEvery,
@@ -99,7 +92,7 @@ public record ClusterConfig(
      *
      * @param hub null for the default: managers are hubs, other nodes are not
      * @param routes the approved subnet routes
-     * @param sameSite whether other routers serve the same site
+     * @param sameSite whether other nodes may route the same subnets, for failover
      */
     record NodeConfig(
             @Nullable SortedSet<String> tags,
@@ -115,12 +108,7 @@ public record ClusterConfig(
         }
     }
 
-    /**
-     * The cluster's DNS settings: domain, records and upstream servers.
-     *
-     * @param records the addresses of each name, or the node that it is an alias for
-     * @param upstreams the DNS servers of each private domain, as {@code ADDRESS:PORT}
-     */
+    /** The cluster's DNS settings. A record holds addresses or a node name; upstreams are keyed by private domain. */
     record DnsConfig(
             String domain,
             @Nullable SortedMap<String, SortedSet<String>> records,
@@ -144,10 +132,7 @@ public record ClusterConfig(
     }
 
     /**
-     * The settings of a join token. Tokens have no name, so these values identify one.
-     *
-     * @param uses defaults to 1; 0 for unlimited
-     * @param ttl defaults to one hour
+     * The settings of a join token, which also identify it. Defaults: one use (0 is unlimited) and a TTL of one hour.
      */
     record TokenConfig(
             String role,
@@ -182,11 +167,7 @@ public record ClusterConfig(
         }
     }
 
-    /**
-     * Reads and validates a cluster configuration file.
-     *
-     * @throws IllegalArgumentException if the file is invalid; the message gives the location
-     */
+    /** Reads a configuration file. If it is invalid, throws IllegalArgumentException with the location of the error. */
     public static ClusterConfig read(Path file) throws IOException {
         ObjectNode tree = YamlCodec.read(file, MAX_BYTES, "pools");
         requireValues(tree, file + ": ");
@@ -198,11 +179,8 @@ public record ClusterConfig(
             tree.set("policy", toTree(policy));
         }
         if (tree.has("signIn") && !tree.get("signIn").equals(NONE)) {
-            tree.set(
-                    "signIn",
-                    toTree(IdentityProviderSettings.of(
-                            YamlCodec.convert(tree.get("signIn"), IdentityProviderSettings.class, file)
-                                    .provider())));
+            var signIn = YamlCodec.convert(tree.get("signIn"), IdentityProviderSettings.class, file);
+            tree.set("signIn", toTree(IdentityProviderSettings.of(signIn.provider())));
         }
         return YamlCodec.convert(tree, ClusterConfig.class, file);
     }

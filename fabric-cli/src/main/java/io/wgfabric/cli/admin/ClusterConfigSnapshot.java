@@ -32,9 +32,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/**
- * The current cluster configuration, fetched once from the managers, in a form comparable to a {@link ClusterConfig}.
- */
+/** The current cluster configuration, fetched once from the managers for comparison with a {@link ClusterConfig}. */
 final class ClusterConfigSnapshot {
     final List<Prefix> pools;
     final SortedMap<String, SortedSet<Address>> reservations = new TreeMap<>();

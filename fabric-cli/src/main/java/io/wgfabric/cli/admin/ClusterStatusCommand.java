@@ -1,5 +1,7 @@
 package io.wgfabric.cli.admin;
 
+import static io.wgfabric.cli.output.TableCellFormatter.text;
+
 import io.wgfabric.cli.output.TableCellFormatter;
 import io.wgfabric.cli.output.TextTable;
 import io.wgfabric.cli.output.WatchOption;
@@ -20,15 +22,14 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "status",
         description = "Show a summary of the cluster, as seen by the manager that responds.",
-        footerHeading = "%nExamples:%n",
         footer = {"  fabric status", "  fabric status --watch", "  fabric status -o json"})
 public final class ClusterStatusCommand extends ApiCommand {
     @Mixin
     private WatchOption watchOption = new WatchOption();
 
     @Override
-    public Integer call() throws IOException {
-        return watchOption.show(printer, () -> client.api().getStatus(), status -> format(status, printer.isWide()));
+    protected void run() throws IOException {
+        watchOption.show(printer, () -> client.api().getStatus(), status -> format(status, printer.isWide()));
     }
 
     static String format(StatusResponse status, boolean wide) {
@@ -47,7 +48,7 @@ public final class ClusterStatusCommand extends ApiCommand {
             appendField(out, "Time", status.time().trouble());
         }
         String digestRevision = status.digestRevision() == null ? "" : " at revision " + status.digestRevision();
-        appendField(out, "Digest", TableCellFormatter.text(status.digest()) + digestRevision);
+        appendField(out, "Digest", text(status.digest()) + digestRevision);
         appendField(out, "Pools", TableCellFormatter.join(status.pools()));
         String counts = Stream.of("online", "suspect", "offline", "pending", "quarantined")
                 .map(state -> status.nodes().getOrDefault(state, 0) + " " + state)
@@ -57,21 +58,14 @@ public final class ClusterStatusCommand extends ApiCommand {
         List<String> header = new ArrayList<>(List.of("ID", "NAME", "ROLE", "STATUS", "API"));
         if (wide) {
             RaftInfo raft = status.raft();
-            appendField(
-                    out,
-                    "Raft",
-                    raft.role() + ", term " + raft.term() + ", committed " + raft.committed() + ", applied "
-                            + raft.applied());
+            String progress = ", committed " + raft.committed() + ", applied " + raft.applied();
+            appendField(out, "Raft", raft.role() + ", term " + raft.term() + progress);
             header.addAll(List.of("VOTER", "SUPPORTS"));
         }
         TextTable table = TextTable.of(header);
         for (ManagerInfo manager : managers) {
-            List<Object> row = new ArrayList<>(List.of(
-                    manager.id(),
-                    manager.name(),
-                    manager.role(),
-                    manager.status(),
-                    TableCellFormatter.text(manager.api())));
+            List<Object> row = new ArrayList<>(
+                    List.of(manager.id(), manager.name(), manager.role(), manager.status(), text(manager.api())));
             if (wide) {
                 boolean isVoter = status.voters().contains(manager.id().text());
                 row.addAll(List.of(isVoter ? "yes" : "no", "level " + manager.supports()));
@@ -81,7 +75,7 @@ public final class ClusterStatusCommand extends ApiCommand {
         return out.append('\n').append(table).toString();
     }
 
-    /** Lists the managers that hold the feature level back while others support a higher one. */
+    /** Names the managers that must be upgraded before the cluster can enable newer features. */
     private static String upgradeHint(List<ManagerInfo> managers) {
         int highest = managers.stream().mapToInt(ManagerInfo::supports).max().orElse(0);
         String outdated = managers.stream()
@@ -92,9 +86,6 @@ public final class ClusterStatusCommand extends ApiCommand {
     }
 
     private static void appendField(StringBuilder out, String label, @Nullable Object value) {
-        out.append(label)
-                .append(" ".repeat(14 - label.length()))
-                .append(TableCellFormatter.text(value))
-                .append('\n');
+        out.append(label + " ".repeat(14 - label.length()) + text(value) + "\n");
     }
 }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -27,7 +28,6 @@ import tools.jackson.databind.node.ObjectNode;
         name = "context",
         description = "Manage named operator credentials for multiple clusters and select the default"
                 + " one. Contexts are stored in $FABRIC_HOME, or else in ~/.config/fabric.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  fabric context add berlin --file operator.json",
             "  fabric context use berlin",
@@ -44,8 +44,7 @@ public final class ContextCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List contexts. An asterisk marks the current one.",
-            footerHeading = "%nExamples:%n",
+            description = "List the saved cluster credentials (contexts). An asterisk marks the current one.",
             footer = "  fabric context list -o json")
     static final class ListCommand implements Callable<Integer> {
         @Mixin
@@ -69,27 +68,20 @@ public final class ContextCommand {
                 }
                 row.put("cluster", cluster);
                 managers.forEach(row.putArray("managers")::add);
-                table.row(
-                        entry.isCurrent() ? "*" : "",
-                        entry.name(),
-                        cluster,
-                        managers.isEmpty() ? "-" : String.join(",", managers));
+                String managerList = managers.isEmpty() ? "-" : String.join(",", managers);
+                table.row(entry.isCurrent() ? "*" : "", entry.name(), cluster, managerList);
             }
             printer.print(rows, table::toString);
             return 0;
         }
     }
 
-    /** Base class of the subcommands that modify contexts and print a confirmation. */
     abstract static class ContextSubcommand implements Callable<Integer> {
         @Spec
         private @Nullable CommandSpec spec;
 
         void println(String line) {
-            if (spec == null) {
-                throw new IllegalStateException("field was not injected by picocli");
-            }
-            PrintWriter out = spec.commandLine().getOut();
+            PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
             out.println(line);
             out.flush();
         }
@@ -97,8 +89,7 @@ public final class ContextCommand {
 
     @Command(
             name = "use",
-            description = "Set the current context, which commands use by default.",
-            footerHeading = "%nExamples:%n",
+            description = "Select the saved cluster credential (context) that commands use by default.",
             footer = "  fabric context use berlin")
     static final class UseCommand extends ContextSubcommand {
         @Parameters(paramLabel = "NAME", description = "Context name.")
@@ -116,7 +107,6 @@ public final class ContextCommand {
             name = "add",
             description = "Save a copy of an operator credential file as a context."
                     + " The first context becomes the current one.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric context add berlin --file operator.json")
     static final class AddCommand extends ContextSubcommand {
         @Parameters(paramLabel = "NAME", description = "Context name, e.g. berlin. Allowed characters: a-z 0-9 . _ -")
@@ -135,10 +125,8 @@ public final class ContextCommand {
             ContextStore contexts = ContextStore.forCurrentUser();
             contexts.add(name, file);
             boolean isCurrent = contexts.current().filter(name::equals).isPresent();
-            println("Added context " + name
-                    + (isCurrent
-                            ? " and switched to it."
-                            : "; run 'fabric context use " + name + "' to switch to it."));
+            String hint = "; run 'fabric context use " + name + "' to switch to it.";
+            println("Added context " + name + (isCurrent ? " and switched to it." : hint));
             return 0;
         }
     }
@@ -147,7 +135,6 @@ public final class ContextCommand {
             name = "remove",
             aliases = "rm",
             description = "Remove a context and delete its copy of the credential file.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric context remove berlin")
     static final class RemoveCommand extends ContextSubcommand {
         @Mixin

@@ -48,7 +48,6 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "device",
         description = "Manage devices: phones, laptops and routers that run WireGuard without an agent.",
-        footerHeading = "%nExamples:%n",
         footer = {"  fabric device add phone-1", "  fabric device list"})
 @Subcommands({
     DeviceCommand.AddCommand.class,
@@ -62,7 +61,6 @@ public final class DeviceCommand {
             name = "add",
             description =
                     "Add a device and print its WireGuard configuration, which holds the only copy of its private key.",
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric device add phone-1 --qr",
                 "  fabric device add laptop-1 --out office.conf --tag staff --ttl 90d",
@@ -118,7 +116,7 @@ public final class DeviceCommand {
 
         @Option(
                 names = "--standby",
-                description = "Make the device a standby router for subnets that another node already routes.")
+                description = "Make the device a failover router for subnets that another node already routes.")
         private boolean sameSite;
 
         @Option(
@@ -129,7 +127,7 @@ public final class DeviceCommand {
         private @Nullable Duration ttl;
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             boolean scannable = publicKey == null && platform == Platform.ANY;
             if (qr && !scannable) {
                 throw new IllegalArgumentException("--qr cannot be combined with --public-key or --platform; a QR"
@@ -155,12 +153,7 @@ public final class DeviceCommand {
             boolean showQrCode = qr || (scannable && outputFile == null && Terminal.isStdoutTty());
             printer.printValue(
                     new AddResult(config.id(), config.name(), config.addresses(), file),
-                    () -> Objects.toString(file, "")
-                            + (showQrCode
-                                    ? QrImage.of(contents.get(0))
-                                            .map(QrImage::text)
-                                            .orElse("# This configuration is too large for a QR code.\n")
-                                    : ""));
+                    () -> Objects.toString(file, "") + (showQrCode ? qrCode(contents.get(0)) : ""));
             printer.note("Device " + name + " has address " + config.addresses().get(0) + " and connects to "
                     + config.gateways().endpoint() + " over UDP. "
                     + (outputFile == null
@@ -173,13 +166,14 @@ public final class DeviceCommand {
                 printer.note("Some WireGuard clients reject this file name; rename the file to "
                         + DeviceConfigWriter.tunnelName(config.name()) + ".conf.");
             }
-            return 0;
+        }
+
+        private static String qrCode(String config) {
+            return QrImage.of(config).map(QrImage::text).orElse("# This configuration is too large for a QR code.\n");
         }
 
         /**
-         * The result of adding a device, as printed in JSON or YAML.
-         *
-         * @param file the configuration text; null if it was written to disk
+         * The result of adding a device. {@code file} is the configuration text, or null if that was written to disk.
          */
         record AddResult(
                 NodeId id,
@@ -187,10 +181,7 @@ public final class DeviceCommand {
                 List<Address> addresses,
                 @Nullable String file) {}
 
-        /**
-         * Returns the paths to which the device's configuration will be written. They are validated up front, because a
-         * private key that cannot be written is lost.
-         */
+        /** Returns the configuration files to write. They are checked first, because an unsaved private key is lost. */
         private List<Path> outputPaths() throws IOException {
             List<String> extensions = DeviceConfigWriter.extensions(platform);
             if (outputFile == null) {
@@ -220,13 +211,11 @@ public final class DeviceCommand {
             name = "list",
             aliases = "ls",
             description = "List devices. Use 'fabric node' to tag, rename or quarantine them.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric device list")
     static final class ListCommand extends ApiCommand {
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(client.api().listDevices(), ListCommand::table);
-            return 0;
         }
 
         private static String table(List<NodeInfo> devices) {
@@ -253,7 +242,6 @@ public final class DeviceCommand {
             name = "remove",
             aliases = "rm",
             description = "Permanently remove a device and revoke the join token that it used.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric device remove phone-1")
     static final class RemoveCommand extends ApiCommand {
         @Parameters(paramLabel = "DEVICE", description = "Device name or ID.")
@@ -266,7 +254,7 @@ public final class DeviceCommand {
         private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             if (client.api().getNode(device).value().device() == null) {
                 throw new IllegalArgumentException(device + " is not a device; use 'fabric node remove'");
             }
@@ -274,22 +262,20 @@ public final class DeviceCommand {
             printer.print(
                     client.api().removeNode(device, null, keepToken).json(),
                     () -> "Removed device " + device + "; its configuration no longer works.\n");
-            return 0;
         }
     }
 
     @Command(
             name = "gateways",
-            description = "Show or set the gateways, the hubs that devices connect"
+            description = "Show or set the gateways: the nodes that devices without an agent connect"
                     + " to. Initially the managers are the gateways.",
-            footerHeading = "%nExamples:%n",
             footer = {"  fabric device gateways", "  fabric device gateways gw-1 gw-2 --host vpn.example.org"})
     static final class GatewaysCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
                 arity = "0..*",
-                description = "Nodes that replace the current gateways, or 'none'.")
+                description = "Nodes to use as the gateways for devices, or 'none'. Replaces the list.")
         private @Nullable List<String> nodes;
 
         @Option(
@@ -315,9 +301,9 @@ public final class DeviceCommand {
         private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             if (newKey) {
-                confirmation.require("Disconnect every device until its configuration has the new key?");
+                confirmation.require("Disconnect every device until its configuration has the new gateway key?");
             }
             Response<GatewayList> gateways = nodes == null && host == null && port == null && !newKey
                     ? client.api().getGateways()
@@ -325,7 +311,6 @@ public final class DeviceCommand {
                             .setGateways(new SetGatewaysRequest(
                                     nodes == null ? null : NodeCommand.noneToEmpty(nodes), host, port, newKey));
             printer.print(gateways, DeviceCommand::formatGateways);
-            return 0;
         }
     }
 
@@ -340,14 +325,12 @@ public final class DeviceCommand {
 
     @Command(
             name = "import",
-            description = "Replace an existing WireGuard server with the gateways. Its"
+            description = "Migrate an existing WireGuard server into the cluster. Its"
                     + " peers become devices and keep their configurations.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric device import /etc/wireguard/wg0.conf --gateway gw-1")
     static final class ImportCommand extends ApiCommand {
         private static final int MAX_BYTES = 4 << 20;
 
-        /** The maximum number of WireGuard peers imported per API request. */
         private static final int BATCH_SIZE = 150;
 
         @Parameters(paramLabel = "FILE", description = "The server's wg-quick or wg-easy configuration file.")
@@ -356,13 +339,13 @@ public final class DeviceCommand {
         @Option(
                 names = "--gateway",
                 paramLabel = "NODE",
-                description = "Hub that takes over the server's traffic. Repeatable. Default: the current gateways.")
+                description = "Node that replaces the old WireGuard server. Repeatable. Default: the current gateways.")
         private @Nullable List<String> nodes;
 
         @Option(
                 names = "--host",
                 paramLabel = "HOST",
-                description = "Gateway hostname or IP address for devices added later.")
+                description = "Hostname or IP address that devices added later will connect to.")
         private @Nullable String host;
 
         @Option(
@@ -372,7 +355,7 @@ public final class DeviceCommand {
         private boolean noExit;
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             if (!Files.isRegularFile(file) || Files.size(file) > MAX_BYTES) {
                 throw new IOException(file + " must be a regular file of at most 4 MiB");
             }
@@ -385,12 +368,9 @@ public final class DeviceCommand {
                         + " peers. If the import fails, rerun the command to resume.");
                 importBatch(server, imported);
             }
-            printer.print(
-                    response,
-                    gateways -> formatGateways(gateways) + "Imported " + count
-                            + " peers as devices. Stop the old server and forward its UDP port " + server.port()
-                            + " to a gateway.\n");
-            return 0;
+            String summary = "Imported " + count + " peers as devices. Stop the old server and forward its UDP port "
+                    + server.port() + " to a gateway.\n";
+            printer.print(response, gateways -> formatGateways(gateways) + summary);
         }
 
         private Response<GatewayList> importBatch(WgQuickServerConfig server, int offset) throws IOException {

@@ -21,7 +21,6 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "dns",
         description = "Manage DNS records, the cluster domain and upstream DNS servers.",
-        footerHeading = "%nExamples:%n",
         footer = {"  fabric dns list", "  fabric dns add db A 10.120.0.9"})
 @Subcommands({
     DnsCommand.ListCommand.class,
@@ -36,11 +35,10 @@ public final class DnsCommand {
             name = "list",
             aliases = "ls",
             description = "List all DNS names. Each resolves with or without the cluster domain.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric dns list -o json")
     static final class ListCommand extends ApiCommand {
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(client.api().getDns(), dns -> {
                 TextTable table = new TextTable("NAME", "TYPE", "TARGET", "SOURCE");
                 for (DnsNameInfo row : TableCellFormatter.sortedByName(dns.names(), DnsNameInfo::name)) {
@@ -52,14 +50,12 @@ public final class DnsCommand {
                 }
                 return table.toString();
             });
-            return 0;
         }
     }
 
     @Command(
             name = "add",
             description = "Add a DNS record. The name must not belong to a node, and may have multiple addresses.",
-            footerHeading = "%nExamples:%n",
             footer = {"  fabric dns add db A 10.120.0.9", "  fabric dns add www CNAME web-1"})
     static final class AddCommand extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "Record name without the domain, e.g. db.")
@@ -72,7 +68,7 @@ public final class DnsCommand {
         private String target = "";
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             DnsRecord record = new DnsRecord(new NodeName(name), target);
             if (!record.type().equals(type.toUpperCase(Locale.ROOT))) {
                 throw new IllegalArgumentException(
@@ -81,7 +77,6 @@ public final class DnsCommand {
             printer.print(
                     client.api().addDnsRecord(record.name(), target),
                     dns -> name + "." + dns.domain() + " resolves to " + target + " on all nodes.\n");
-            return 0;
         }
     }
 
@@ -89,23 +84,20 @@ public final class DnsCommand {
             name = "remove",
             aliases = "rm",
             description = "Remove all DNS records with the given name.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric dns remove db")
     static final class RemoveCommand extends ApiCommand {
         @Parameters(paramLabel = "NAME", description = "Record name without the domain, e.g. db.")
         private String name = "";
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(client.api().removeDnsRecords(name), dns -> "Removed " + name + "." + dns.domain() + ".\n");
-            return 0;
         }
     }
 
     @Command(
             name = "domain",
             description = "Show or set the cluster's DNS domain.",
-            footerHeading = "%nExamples:%n",
             footer = {"  fabric dns domain", "  fabric dns domain corp.example"})
     static final class DomainCommand extends ApiCommand {
         @Parameters(
@@ -115,18 +107,16 @@ public final class DnsCommand {
         private List<String> domain = List.of();
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             FabricClient api = client.api();
             printer.print(
                     domain.isEmpty() ? api.getDns() : api.setDnsDomain(domain.get(0)), dns -> dns.domain() + "\n");
-            return 0;
         }
     }
 
     @Command(
             name = "upstream",
             description = "Forward DNS queries for a private domain to specific servers (split DNS).",
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric dns upstream corp.example 10.3.1.53 10.3.1.54:5353",
                 "  fabric dns upstream corp.example none"
@@ -144,7 +134,7 @@ public final class DnsCommand {
         private List<String> servers = List.of();
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             List<Endpoint> parsed = servers.stream()
                     .filter(server -> !server.equals("none"))
                     .map(server -> server.matches("(\\[.*]|[^:]*):\\d+")
@@ -156,7 +146,6 @@ public final class DnsCommand {
             printer.print(
                     client.api().setDnsUpstream(upstream),
                     dns -> "Nodes now resolve " + domain + " through " + resolvers + ".\n");
-            return 0;
         }
     }
 }

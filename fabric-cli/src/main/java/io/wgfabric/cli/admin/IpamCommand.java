@@ -28,7 +28,6 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
         name = "ipam",
         description = "Manage IP address pools and reservations.",
-        footerHeading = "%nExamples:%n",
         footer = {"  fabric ipam list", "  fabric ipam reserve 10.120.0.9 --for db-1"})
 @Subcommands({
     IpamCommand.ListCommand.class,
@@ -41,12 +40,11 @@ public final class IpamCommand {
     @Command(
             name = "list",
             aliases = "ls",
-            description = "List address pools, and the addresses that are leased, reserved or in cool-down.",
-            footerHeading = "%nExamples:%n",
+            description = "List address pools, and the addresses that are in use, reserved or recently freed.",
             footer = "  fabric ipam list -o json")
     static final class ListCommand extends ApiCommand {
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             FabricClient api = client.api();
             Response<List<PoolUsage>> pools = api.listPools();
             Response<List<AddressInfo>> addresses = api.listAddresses();
@@ -54,7 +52,6 @@ public final class IpamCommand {
             ipam.set("pools", pools.json());
             ipam.set("addresses", addresses.json());
             printer.print(ipam, () -> table(pools.value(), addresses.value()));
-            return 0;
         }
 
         private static String table(List<PoolUsage> poolRows, List<AddressInfo> addressRows) {
@@ -78,14 +75,13 @@ public final class IpamCommand {
 
     @Command(
             name = "reserve",
-            description = "Reserve an address for a node: its current holder, or the next node to join with that name.",
-            footerHeading = "%nExamples:%n",
+            description = "Reserve an IP address for the node with a given name, even before that node joins.",
             footer = "  fabric ipam reserve 10.120.0.9 --for db-1")
     static final class ReserveCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "IP",
                 converter = TokenCommand.AddressConverter.class,
-                description = "IP address in one of the pools.")
+                description = "IP address to reserve. Must be in one of the cluster's pools.")
         private Address address = Address.parse("0.0.0.0");
 
         @Option(
@@ -96,57 +92,51 @@ public final class IpamCommand {
         private String name = "";
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             NodeName node = new NodeName(name);
             printer.print(
                     client.api().reserveAddress(address, node),
                     row -> "Reserved address " + address + " for node " + node + ".\n");
-            return 0;
         }
     }
 
     @Command(
             name = "release",
-            description = "Remove an address reservation. For an unreserved address, end the"
-                    + " cool-down (the wait before a freed address is reused) early.",
-            footerHeading = "%nExamples:%n",
+            description = "Remove an address reservation, or make a recently freed address reusable immediately.",
             footer = "  fabric ipam release 10.120.0.9")
     static final class ReleaseCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "IP",
                 converter = TokenCommand.AddressConverter.class,
-                description = "IP address in one of the pools.")
+                description = "Reserved or recently freed IP address.")
         private Address address = Address.parse("0.0.0.0");
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(
                     client.api().releaseAddress(address),
                     row -> "Released address " + address + "; it is now " + TableCellFormatter.label(row.state())
                             + ".\n");
-            return 0;
         }
     }
 
     @Command(
             name = "add-pool",
             description = "Add an address pool. It is used once the earlier pools are exhausted.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric ipam add-pool 100.65.0.0/16")
     static final class AddPoolCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "CIDR",
                 converter = AddressPoolOptions.PrefixConverter.class,
-                description = "Prefix within 10/8, 172.16/12, 192.168/16, 100.64/10"
+                description = "CIDR of the new address pool, within 10/8, 172.16/12, 192.168/16, 100.64/10"
                         + " or fd00::/8. Must not overlap another pool.")
         private @Nullable Prefix pool;
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(
                     client.api().addPool(Objects.requireNonNull(pool)),
                     added -> "Added pool " + pool + " with " + added.size() + " addresses.\n");
-            return 0;
         }
     }
 }

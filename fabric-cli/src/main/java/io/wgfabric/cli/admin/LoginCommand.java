@@ -33,14 +33,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Implements {@code fabric operator login}. It is not an {@code ApiCommand}, which a manager process could run, because
- * it writes the user's files and waits for sign-in.
+ * Implements {@code fabric operator login}. It writes the user's files and waits for sign-in, so it must not be an
+ * {@code ApiCommand}, which can run inside a manager process.
  */
 @Command(
         name = "login",
         description = "Sign in through the cluster's identity provider. If you already have an operator"
                 + " credential, print a one-time sign-in link for the web UI instead.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  fabric operator login --manager HOST --pin PIN    copy this from the web UI",
             "  fabric operator login                             renew, or get a link",
@@ -112,7 +111,6 @@ final class LoginCommand implements Callable<Integer> {
         return provider;
     }
 
-    /** Signs the user in, and writes the credential file only after a manager has accepted the sign-in. */
     private void signIn(OperatorFile base, IdentityProviderInfo provider, Path file)
             throws IOException, InterruptedException {
         OpenIdClient.Tokens tokens = OpenIdClient.discover(provider.issuer(), provider.client())
@@ -120,13 +118,10 @@ final class LoginCommand implements Callable<Integer> {
                         provider.scopes(),
                         (verificationUrl, code) -> printer.progress("Open " + verificationUrl
                                 + " in a browser and enter the code " + code + ". Waiting for sign-in."));
-        OperatorFile signedIn = new OperatorFile(
-                base.cluster(),
-                base.managers(),
-                base.authority(),
-                tokens.idToken(),
-                OperatorFile.OidcSession.of(
-                        provider.issuer(), provider.client(), tokens.refreshToken(), provider.recheckSeconds()));
+        var oidc = OperatorFile.OidcSession.of(
+                provider.issuer(), provider.client(), tokens.refreshToken(), provider.recheckSeconds());
+        OperatorFile signedIn =
+                new OperatorFile(base.cluster(), base.managers(), base.authority(), tokens.idToken(), oidc);
         ApiResponses.SessionInfo session = ManagerApiClientFactory.forOperator(signedIn)
                 .call("GET", "/v1/session", null, ApiResponses.SessionInfo.class);
         AtomicFiles.write(file, Json.mapper().writeValueAsBytes(signedIn));

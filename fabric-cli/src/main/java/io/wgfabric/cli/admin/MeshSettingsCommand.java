@@ -22,7 +22,6 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
         name = "mesh",
         description = "Manage mesh settings: topology, automatic key rotation and pre-shared keys.",
-        footerHeading = "%nExamples:%n",
         footer = {"  fabric mesh show", "  fabric mesh set --rotate-every 30d"})
 @Subcommands({MeshSettingsCommand.ShowCommand.class, MeshSettingsCommand.SetCommand.class})
 public final class MeshSettingsCommand {
@@ -37,7 +36,6 @@ public final class MeshSettingsCommand {
         }
     }
 
-    /** Converts a duration, or {@code never} to zero. */
     static final class RotationIntervalConverter implements ITypeConverter<Duration> {
         @Override
         public Duration convert(String text) throws Exception {
@@ -65,13 +63,11 @@ public final class MeshSettingsCommand {
     @Command(
             name = "show",
             description = "Show the topology, hubs, key rotation interval and pre-shared key setting.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric mesh show -o json")
     static final class ShowCommand extends ApiCommand {
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(client.api().getMesh(), MeshSettingsCommand::format);
-            return 0;
         }
     }
 
@@ -79,7 +75,6 @@ public final class MeshSettingsCommand {
             name = "set",
             description = "Change mesh settings. Omitted settings are unchanged, and tunnels"
                     + " that remain in the topology are not interrupted.",
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric mesh set --topology hub         route peer traffic through the hubs",
                 "  fabric mesh set --rotate-every 30d     rotate node keys monthly",
@@ -110,7 +105,7 @@ public final class MeshSettingsCommand {
         private @Nullable Toggle presharedKeys;
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             FabricClient api = client.api();
             if (presharedKeys != null && (topology != null || rotateEvery != null)) {
                 updateSettings(api);
@@ -118,7 +113,6 @@ public final class MeshSettingsCommand {
             printer.print(
                     presharedKeys == null ? updateSettings(api) : api.setPresharedKeys(presharedKeys == Toggle.ON),
                     MeshSettingsCommand::format);
-            return 0;
         }
 
         private Response<MeshResponse> updateSettings(FabricClient api) {

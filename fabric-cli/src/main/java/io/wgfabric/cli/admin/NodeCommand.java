@@ -1,5 +1,8 @@
 package io.wgfabric.cli.admin;
 
+import static io.wgfabric.cli.output.TableCellFormatter.bytes;
+import static io.wgfabric.cli.output.TableCellFormatter.text;
+
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.net.Prefix;
 import io.wgfabric.cli.output.AnsiColor;
@@ -48,7 +51,6 @@ import tools.jackson.databind.node.JsonNodeFactory;
 @Command(
         name = "node",
         description = "List and manage the nodes of the cluster.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  fabric node list",
             "  fabric node quarantine web-1 --reason \"laptop lost\"",
@@ -73,7 +75,6 @@ public final class NodeCommand {
             name = "list",
             aliases = "ls",
             description = "List all nodes.",
-            footerHeading = "%nExamples:%n",
             footer = {"  fabric node list", "  fabric node list --watch", "  fabric node list -o wide"})
     static final class ListCommand extends ApiCommand {
         @Mixin
@@ -88,8 +89,8 @@ public final class NodeCommand {
         private boolean quiet;
 
         @Override
-        public Integer call() throws IOException {
-            return watchOption.show(
+        protected void run() throws IOException {
+            watchOption.show(
                     printer,
                     () -> all
                             ? client.api().listNodesIncludingRemoved()
@@ -104,59 +105,48 @@ public final class NodeCommand {
         }
     }
 
-    @Command(
-            name = "show",
-            description = "Show the details of a node.",
-            footerHeading = "%nExamples:%n",
-            footer = {"  fabric node show web-1", "  fabric node show web-1 -o json"})
-    static final class ShowCommand extends ApiCommand {
+    /** Base class of the subcommands that act on one node. */
+    abstract static class SingleNodeCommand extends ApiCommand {
         @Parameters(
                 paramLabel = "NODE",
                 completionCandidates = NodeNameCompleter.class,
                 description = "Node name or ID.")
-        private String node = "";
+        String node = "";
+    }
+
+    @Command(
+            name = "show",
+            description = "Show the details of a node.",
+            footer = {"  fabric node show web-1", "  fabric node show web-1 -o json"})
+    static final class ShowCommand extends SingleNodeCommand {
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             JsonNode row = client.api().getNodeIncludingRemoved(node).json();
             printer.print(row, () -> YamlCodec.format(row));
-            return 0;
         }
     }
 
     @Command(
             name = "approve",
-            description = "Approve a pending node.",
-            footerHeading = "%nExamples:%n",
+            description = "Admit a node that has joined and is waiting for approval.",
             footer = "  fabric node approve web-1")
-    static final class ApproveCommand extends ApiCommand {
-        @Parameters(
-                paramLabel = "NODE",
-                completionCandidates = NodeNameCompleter.class,
-                description = "Node name or ID.")
-        private String node = "";
+    static final class ApproveCommand extends SingleNodeCommand {
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(client.api().approveNode(node), row -> "Approved node " + row.name() + ".\n");
-            return 0;
         }
     }
 
     @Command(
             name = "quarantine",
             description = "Isolate a node by removing its key from every other node's WireGuard configuration.",
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric node quarantine web-1 --reason \"laptop lost\"",
                 "  fabric node quarantine web-1 --reason \"suspicious traffic\" --for 2h",
             })
-    static final class QuarantineCommand extends ApiCommand {
-        @Parameters(
-                paramLabel = "NODE",
-                completionCandidates = NodeNameCompleter.class,
-                description = "Node name or ID.")
-        private String node = "";
+    static final class QuarantineCommand extends SingleNodeCommand {
 
         @Option(
                 names = "--reason",
@@ -173,55 +163,37 @@ public final class NodeCommand {
         private @Nullable Duration duration;
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(client.api().quarantineNode(node, reason, duration), row -> {
                 String until = duration == null
                         ? ""
                         : " until " + Objects.toString(row.standing().statusUntil(), "");
                 return "Quarantined node " + row.name() + until + ": " + reason + "\n";
             });
-            return 0;
         }
     }
 
-    @Command(
-            name = "release",
-            description = "Release a node from quarantine.",
-            footerHeading = "%nExamples:%n",
-            footer = "  fabric node release web-1")
-    static final class ReleaseCommand extends ApiCommand {
-        @Parameters(
-                paramLabel = "NODE",
-                completionCandidates = NodeNameCompleter.class,
-                description = "Node name or ID.")
-        private String node = "";
+    @Command(name = "release", description = "Release a node from quarantine.", footer = "  fabric node release web-1")
+    static final class ReleaseCommand extends SingleNodeCommand {
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(client.api().releaseNode(node), row -> "Released node " + row.name() + " from quarantine.\n");
-            return 0;
         }
     }
 
     @Command(
             name = "rotate",
             description = "Rotate a node's WireGuard keys without packet loss.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric node rotate web-1")
-    static final class RotateCommand extends ApiCommand {
-        @Parameters(
-                paramLabel = "NODE",
-                completionCandidates = NodeNameCompleter.class,
-                description = "Node name or ID.")
-        private String node = "";
+    static final class RotateCommand extends SingleNodeCommand {
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(
                     client.api().rotateNodeKeys(node),
                     row -> "Started key rotation for node " + row.name() + "; run 'fabric node show " + row.name()
                             + "' to see its progress.\n");
-            return 0;
         }
     }
 
@@ -229,7 +201,6 @@ public final class NodeCommand {
             name = "readmit",
             description = "Readmit nodes whose certificates expired too long ago to renew"
                     + " automatically. They keep their names and addresses.",
-            footerHeading = "%nExamples:%n",
             footer = {"  fabric node readmit web-1", "  fabric node readmit --all    after a long manager outage"})
     static final class ReadmitCommand extends ApiCommand {
         @Parameters(
@@ -239,11 +210,11 @@ public final class NodeCommand {
                 description = "Node names or IDs.")
         private List<String> nodes = List.of();
 
-        @Option(names = "--all", description = "Readmit all offline peers.")
+        @Option(names = "--all", description = "Let every offline peer renew its expired certificate.")
         private boolean all;
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             if (all != nodes.isEmpty()) {
                 throw new IllegalArgumentException("specify either node names or --all");
             }
@@ -256,7 +227,6 @@ public final class NodeCommand {
                 renewed.add(response.value());
             }
             printer.print(json, () -> format(renewed));
-            return 0;
         }
 
         private static List<String> offlinePeerIds(FabricClient api) {
@@ -279,7 +249,6 @@ public final class NodeCommand {
     @Command(
             name = "rename",
             description = "Rename a node. It keeps its addresses and reservations.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric node rename web-1 web-old")
     static final class RenameCommand extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "Node name or ID.")
@@ -289,20 +258,16 @@ public final class NodeCommand {
         private String name = "";
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             NodeName newName = new NodeName(name);
             printer.print(
                     client.api().renameNode(node, newName), row -> "Renamed node " + node + " to " + newName + ".\n");
-            return 0;
         }
     }
 
     /** Rewrites {@code -TAG} arguments, which picocli would otherwise parse as options. */
     static final class TagRemovalPreprocessor implements IParameterPreprocessor {
-        /**
-         * The character that replaces the dash of a {@code -TAG} argument, so that it is not parsed as an option. Tags
-         * cannot contain this character.
-         */
+        /** Replaces the dash of a {@code -TAG} argument. Tags cannot contain a space. */
         static final String MARKER = " ";
 
         private static final Pattern REMOVAL = Pattern.compile("-[^-].*");
@@ -322,7 +287,6 @@ public final class NodeCommand {
             name = "tag",
             description = "Show or change a node's tags, which access policies use to select nodes.",
             preprocessor = TagRemovalPreprocessor.class,
-            footerHeading = "%nExamples:%n",
             footer = {"  fabric node tag web-1", "  fabric node tag web-1 +web -test"})
     static final class TagCommand extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "Node name or ID.")
@@ -335,7 +299,7 @@ public final class NodeCommand {
         private List<String> changes = List.of();
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             FabricClient api = client.api();
             Response<NodeInfo> response = api.getNode(node);
             if (!changes.isEmpty()) {
@@ -356,7 +320,6 @@ public final class NodeCommand {
                     response,
                     row -> "Tags of node " + row.name() + ": "
                             + TableCellFormatter.join(row.joining().tags()) + "\n");
-            return 0;
         }
     }
 
@@ -364,42 +327,29 @@ public final class NodeCommand {
             name = "hub",
             description = "Make a node a hub, which relays traffic between nodes that"
                     + " have no direct tunnel. Managers are hubs by default.",
-            footerHeading = "%nExamples:%n",
             footer = {"  fabric node hub gw-1", "  fabric node hub m3 --off"})
-    static final class HubCommand extends ApiCommand {
-        @Parameters(
-                paramLabel = "NODE",
-                completionCandidates = NodeNameCompleter.class,
-                description = "Node name or ID.")
-        private String node = "";
+    static final class HubCommand extends SingleNodeCommand {
 
-        @Option(names = "--off", description = "Stop using the node as a hub.")
+        @Option(names = "--off", description = "Stop using the node as a hub that relays other nodes' traffic.")
         private boolean off;
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(
                     client.api().setHub(node, !off),
                     row -> "Node " + row.name() + (off ? " is not a hub.\n" : " is a hub.\n"));
-            return 0;
         }
     }
 
     @Command(
             name = "routes",
             description = "Show or approve the subnet routes that a node advertises.",
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric node routes gw-1",
                 "  fabric node routes gw-1 --approve 192.168.7.0/24",
                 "  fabric node routes gw-1 --approve none",
             })
-    static final class RoutesCommand extends ApiCommand {
-        @Parameters(
-                paramLabel = "NODE",
-                completionCandidates = NodeNameCompleter.class,
-                description = "Node name or ID.")
-        private String node = "";
+    static final class RoutesCommand extends SingleNodeCommand {
 
         @Option(
                 names = "--approve",
@@ -414,14 +364,13 @@ public final class NodeCommand {
         private boolean sameSite;
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             List<Prefix> routes = approved == null
                     ? null
                     : noneToEmpty(approved).stream().map(Prefix::parse).toList();
             printer.print(
                     routes == null ? client.api().getNode(node) : client.api().approveRoutes(node, routes, sameSite),
                     row -> formatRoutes(row.forwarding()));
-            return 0;
         }
 
         private static String formatRoutes(RoutingInfo routing) {
@@ -437,7 +386,6 @@ public final class NodeCommand {
         }
     }
 
-    /** Returns an empty list if the only value is {@code none}, and otherwise the values. */
     public static List<String> noneToEmpty(List<String> values) {
         return values.equals(List.of("none")) ? List.of() : values;
     }
@@ -446,18 +394,12 @@ public final class NodeCommand {
             name = "remove",
             aliases = "rm",
             description = "Permanently remove a node from the cluster and revoke the join token that it used.",
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric node remove web-1",
                 "  fabric node remove web-1 --reason \"disk failure\" --yes",
                 "  fabric node remove web-1 --keep-token"
             })
-    static final class RemoveCommand extends ApiCommand {
-        @Parameters(
-                paramLabel = "NODE",
-                completionCandidates = NodeNameCompleter.class,
-                description = "Node name or ID.")
-        private String node = "";
+    static final class RemoveCommand extends SingleNodeCommand {
 
         @Option(
                 names = "--reason",
@@ -475,12 +417,11 @@ public final class NodeCommand {
         private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             confirmation.require("Permanently remove node " + node + "?");
             printer.print(
                     client.api().removeNode(node, reason, keepToken).json(),
                     () -> "Removed node " + node + (keepToken ? ".\n" : " and revoked its join token.\n"));
-            return 0;
         }
     }
 
@@ -512,22 +453,17 @@ public final class NodeCommand {
                     colorStatus(node.standing().status()),
                     TableCellFormatter.join(node.addresses()),
                     TimeFormat.formatRelative(node.lastSeen(), now),
-                    TableCellFormatter.text(node.rotation())));
+                    text(node.rotation())));
             if (wide) {
                 Optional<HeartbeatInfo> heartbeat = Optional.ofNullable(node.heard());
                 row.addAll(List.of(
                         TimeFormat.formatRelative(node.standing().statusSince(), now),
-                        TableCellFormatter.text(node.standing().cause()),
-                        TableCellFormatter.text(
-                                heartbeat.map(HeartbeatInfo::version).orElse(null)),
-                        TableCellFormatter.text(
-                                heartbeat.map(HeartbeatInfo::backend).orElse(null)),
-                        TableCellFormatter.text(
-                                heartbeat.map(HeartbeatInfo::peers).orElse(null)),
-                        TableCellFormatter.text(
-                                heartbeat.map(HeartbeatInfo::from).orElse(null)),
-                        TableCellFormatter.text(
-                                heartbeat.map(HeartbeatInfo::applied).orElse(null)),
+                        text(node.standing().cause()),
+                        text(heartbeat.map(HeartbeatInfo::version).orElse(null)),
+                        text(heartbeat.map(HeartbeatInfo::backend).orElse(null)),
+                        text(heartbeat.map(HeartbeatInfo::peers).orElse(null)),
+                        text(heartbeat.map(HeartbeatInfo::from).orElse(null)),
+                        text(heartbeat.map(HeartbeatInfo::applied).orElse(null)),
                         TableCellFormatter.join(node.joining().tags()),
                         TimeFormat.formatRelative(node.joining().joined(), now),
                         formatTraffic(node)));
@@ -537,17 +473,14 @@ public final class NodeCommand {
         return table.toString();
     }
 
-    /** Formats a node's traffic counters as received/sent, or as a dash if there are none. */
     static String formatTraffic(NodeInfo node) {
         DeviceState device = node.device();
         if (device != null) {
-            return TableCellFormatter.bytes(device.receivedBytes()) + "/"
-                    + TableCellFormatter.bytes(device.sentBytes());
+            return bytes(device.receivedBytes()) + "/" + bytes(device.sentBytes());
         }
         return Optional.ofNullable(node.heard())
                 .map(HeartbeatInfo::traffic)
-                .map(traffic -> TableCellFormatter.bytes(traffic.receivedBytes()) + "/"
-                        + TableCellFormatter.bytes(traffic.sentBytes()))
+                .map(traffic -> bytes(traffic.receivedBytes()) + "/" + bytes(traffic.sentBytes()))
                 .orElse("-");
     }
 

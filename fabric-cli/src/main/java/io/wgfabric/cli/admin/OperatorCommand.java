@@ -26,8 +26,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** Implements {@code fabric operator}, which manages API credentials. */
 @Command(
         name = "operator",
-        description = "Create, list and revoke operator credentials, or sign in.",
-        footerHeading = "%nExamples:%n",
+        description = "Create, list and revoke API credentials for operators, or sign in.",
         footer = "  fabric operator create alice --role operator --out alice.json")
 @Subcommands({
     OperatorCommand.CreateCommand.class,
@@ -52,7 +51,6 @@ public final class OperatorCommand {
             name = "create",
             description =
                     "Create an operator credential. The secret is generated locally; the managers store only its hash.",
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric operator create alice --role operator --out alice.json",
                 "  fabric operator create dashboard --role viewer",
@@ -76,39 +74,30 @@ public final class OperatorCommand {
         private @Nullable Path outputFile;
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             if (outputFile != null && Files.exists(outputFile)) {
                 throw new IOException(outputFile + " already exists; choose another file");
             }
             NewOperator created = create(client.api(), name, access, outputFile);
             ObjectNode output = JsonNodeFactory.instance.objectNode();
             output.put("id", created.id().text()).put("name", created.name()).put("access", created.access());
-            String summary =
-                    "Created operator " + created.name() + " (" + created.id() + ") with role " + created.access();
+            String instructions;
             if (outputFile == null) {
                 output.set("file", Json.mapper().readTree(created.file()));
-                printer.print(
-                        output,
-                        () -> summary
-                                + ".\nSave this credential file for 'fabric context add'; it cannot be shown again:\n\n"
-                                + created.file() + "\n");
+                instructions = "Save this credential file for 'fabric context add'; it cannot be shown again:\n\n"
+                        + created.file();
             } else {
                 output.put("out", outputFile.toString());
-                printer.print(
-                        output,
-                        () -> summary + ".\nKeep " + outputFile
-                                + " secret. To use it, run: fabric context add NAME --file " + outputFile + "\n");
+                instructions =
+                        "Keep " + outputFile + " secret. To use it, run: fabric context add NAME --file " + outputFile;
             }
-            return 0;
+            String summary =
+                    "Created operator " + created.name() + " (" + created.id() + ") with role " + created.access();
+            printer.print(output, () -> summary + ".\n" + instructions + "\n");
         }
     }
 
-    /**
-     * Creates an operator, and revokes it if its credential file cannot be written, so that no orphaned credential
-     * stays valid.
-     *
-     * @param outputFile the file to write; null for none
-     */
+    /** Creates an operator and writes its credential file, if given. Revokes the operator if the write fails. */
     static NewOperator create(FabricClient client, String name, AccessLevel access, @Nullable Path outputFile)
             throws IOException {
         NewOperator created = client.createOperator(name, access).value();
@@ -127,24 +116,21 @@ public final class OperatorCommand {
             name = "list",
             aliases = "ls",
             description = "List operators and their roles.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric operator list")
     static final class ListCommand extends ApiCommand {
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(client.api().listOperators(), operators -> {
                 TextTable table = new TextTable("ID", "NAME", "ROLE");
                 operators.forEach(operator -> table.row(operator.id(), operator.name(), operator.access()));
                 return table.toString();
             });
-            return 0;
         }
     }
 
     @Command(
             name = "revoke",
             description = "Revoke an operator credential. Takes effect immediately on all managers.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric operator revoke alice")
     static final class RevokeCommand extends ApiCommand {
         @Parameters(paramLabel = "NAME", description = "Operator name or ID.")
@@ -154,10 +140,9 @@ public final class OperatorCommand {
         private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             confirmation.require("Permanently revoke the credential of " + name + "?");
             printer.print(client.api().revokeOperator(name).json(), () -> "Revoked operator " + name + ".\n");
-            return 0;
         }
     }
 }

@@ -6,6 +6,7 @@ import io.wgfabric.cli.support.PassphraseOptions;
 import io.wgfabric.manager.server.ManagerServer;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
@@ -21,8 +22,8 @@ public final class SealingKeyCommands {
 
     @Command(
             name = "passphrase",
-            description = "Set, change or remove the passphrase of a stopped manager's sealing key.",
-            footerHeading = "%nExamples:%n",
+            description = "Set, change or remove the passphrase that protects a stopped manager's sealing.key,"
+                    + " the key that encrypts the cluster's secrets.",
             footer = {
                 "  fabric server passphrase --new-passphrase-file FILE",
                 "  fabric server passphrase --passphrase-file OLD --new-passphrase-file NEW",
@@ -53,43 +54,35 @@ public final class SealingKeyCommands {
 
             @Option(
                     names = "--remove",
-                    description = "Remove the passphrase. Only file permissions then protect the sealing key.")
+                    description = "Remove the passphrase. Only file permissions then protect the sealing.key file.")
             @SuppressWarnings("UnusedVariable") // implied by the absence of a new passphrase file
             private boolean remove;
         }
 
         @Override
         public Integer call() throws IOException {
-            if (spec == null) {
-                throw new IllegalStateException("field was not injected by picocli");
-            }
             Path directory = ApiClientOptions.resolveDataDir(dataDir);
             Path file = change.file;
             ManagerServer.changePassphrase(directory, current, file == null ? null : PassphraseOptions.readFile(file));
-            spec.commandLine()
-                    .getOut()
-                    .println(
-                            file == null
-                                    ? "Removed the passphrase; only file permissions protect the sealing key now."
-                                    : "Locked the sealing key; 'fabric server run' now requires the passphrase.");
+            String message = file == null
+                    ? "Removed the passphrase; only file permissions protect the sealing key now."
+                    : "Locked the sealing key; 'fabric server run' now requires the passphrase.";
+            Objects.requireNonNull(spec).commandLine().getOut().println(message);
             return 0;
         }
     }
 
     @Command(
             name = "rotate-sealing-key",
-            description =
-                    "Re-encrypt the cluster's secrets with a new sealing key that only the active managers receive.",
-            footerHeading = "%nExamples:%n",
+            description = "Re-encrypt the cluster's secrets with a new key, which only the active managers receive.",
             footer = "  fabric server rotate-sealing-key --context operator.json")
     public static final class RotateCommand extends ApiCommand {
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(
                     client.api().rotateSealingKey(),
                     rotation -> "Re-encrypted the secrets with sealing key generation " + rotation.generation()
                             + ", held by " + rotation.managers().size() + " managers.\n");
-            return 0;
         }
     }
 }

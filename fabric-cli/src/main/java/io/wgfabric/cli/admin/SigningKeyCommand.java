@@ -23,8 +23,7 @@ import picocli.CommandLine.TypeConversionException;
 /** Implements {@code fabric key}, which manages the cluster's signing keys. */
 @Command(
         name = "key",
-        description = "List and rotate the keys that sign join tokens, netmaps and certificates.",
-        footerHeading = "%nExamples:%n",
+        description = "List and rotate the keys that sign join tokens, node configurations and certificates.",
         footer = {"  fabric key list", "  fabric key rotate token"})
 @Subcommands({
     SigningKeyCommand.ListCommand.class,
@@ -33,7 +32,7 @@ import picocli.CommandLine.TypeConversionException;
 })
 public final class SigningKeyCommand {
 
-    /** Parses and completes the keys' display names. */
+    /** Parses signing key names (token, netmap, ca) and lists them for shell completion. */
     static final class KeyNames implements ITypeConverter<SigningKeyType>, Iterable<String> {
         @Override
         public SigningKeyType convert(String text) {
@@ -59,20 +58,17 @@ public final class SigningKeyCommand {
             name = "list",
             aliases = "ls",
             description = "List the signing keys and their rotation state.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric key list")
     static final class ListCommand extends ApiCommand {
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(client.api().listSigningKeys(), SigningKeyCommand::table);
-            return 0;
         }
     }
 
     @Command(
             name = "rotate",
             description = "Rotate a signing key. The old key is retired once nothing depends on it.",
-            footerHeading = "%nExamples:%n",
             footer = {"  fabric key rotate token", "  fabric key rotate netmap", "  fabric key rotate ca"})
     static final class RotateCommand extends ApiCommand {
         @Parameters(
@@ -84,20 +80,18 @@ public final class SigningKeyCommand {
         private SigningKeyType key = SigningKeyType.TOKEN;
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(
                     client.api().rotateSigningKey(key),
-                    row -> "Published key " + row.newest()
+                    row -> "Published signing key " + row.newest()
                             + "; it becomes active in a few seconds. See 'fabric key list'.\n");
-            return 0;
         }
     }
 
     @Command(
             name = "retire",
-            description = "Immediately stop trusting the old key of a rotation. With --yes, proceed even"
-                    + " if this locks out nodes that still have a certificate from the old CA.",
-            footerHeading = "%nExamples:%n",
+            description = "Finish a signing key rotation now by no longer trusting the old key. With --yes,"
+                    + " proceed even if this locks out nodes that still have a certificate from the old CA.",
             footer = {"  fabric key retire token", "  fabric key retire ca --yes"})
     static final class RetireCommand extends ApiCommand {
         @Parameters(
@@ -112,7 +106,7 @@ public final class SigningKeyCommand {
         private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             SigningKeyInfo current = client.api().listSigningKeys().value().stream()
                     .filter(row -> row.key().equals(key.text()))
                     .findFirst()
@@ -126,8 +120,7 @@ public final class SigningKeyCommand {
             confirmation.require("Stop trusting everything signed by the old " + displayName(key) + " key?");
             printer.print(
                     client.api().retireSigningKey(key, current.oldest()),
-                    row -> "Only key " + row.used() + " is trusted now.\n");
-            return 0;
+                    row -> "Only signing key " + row.used() + " is trusted now.\n");
         }
     }
 

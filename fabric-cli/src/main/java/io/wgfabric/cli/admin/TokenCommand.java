@@ -32,7 +32,6 @@ import tools.jackson.databind.JsonNode;
 @Command(
         name = "token",
         description = "Create, list and revoke join tokens.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  fabric token create --role peer",
             "  fabric token revoke t-0123456789abc",
@@ -56,7 +55,6 @@ public final class TokenCommand {
         }
     }
 
-    /** Converts an IP address literal. */
     static final class AddressConverter implements ITypeConverter<Address> {
         @Override
         public Address convert(String text) {
@@ -83,14 +81,13 @@ public final class TokenCommand {
             } catch (NumberFormatException e) {
                 throw new TypeConversionException("'" + text + "' must be a number or 'unlimited'");
             }
-            throw new TypeConversionException("must be at least 1, or 'unlimited'");
+            throw new TypeConversionException("the number of uses must be at least 1, or 'unlimited'");
         }
     }
 
     @Command(
             name = "create",
             description = "Create a join token and print the command to run on the joining host.",
-            footerHeading = "%nExamples:%n",
             footer = {
                 "  fabric token create --role peer",
                 "  fabric token create --role peer --ttl 7d --uses unlimited --tag site=berlin",
@@ -140,7 +137,7 @@ public final class TokenCommand {
         @Option(
                 names = "--ephemeral",
                 description =
-                        "Make joining nodes ephemeral: they are removed after being offline for the grace period.")
+                        "Remove nodes that join with this token automatically once they stay offline (see --grace).")
         private boolean ephemeral;
 
         @Option(
@@ -154,28 +151,19 @@ public final class TokenCommand {
                 names = "--not-before",
                 paramLabel = "TIMESTAMP",
                 converter = TimeFormat.InstantConverter.class,
-                description = "Time at which the token becomes valid and --ttl starts,"
-                        + " e.g. 2026-03-01T08:00:00Z. Default: now.")
+                description = "Time at which the token's lifetime starts, e.g. 2026-03-01T08:00:00Z. Default: now.")
         private @Nullable Instant notBefore;
 
         @Option(names = "--needs-approval", description = "Keep joining nodes pending until 'fabric node approve'.")
         private boolean needsApproval;
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             Long graceSeconds = grace == null ? null : grace.toSeconds();
+            Boolean approval = needsApproval ? true : null;
             CreateTokenRequest body = new CreateTokenRequest(
-                    role.text(),
-                    ttl.toSeconds(),
-                    uses,
-                    tags,
-                    address,
-                    ephemeral,
-                    notBefore,
-                    needsApproval ? true : null,
-                    graceSeconds);
+                    role.text(), ttl.toSeconds(), uses, tags, address, ephemeral, notBefore, approval, graceSeconds);
             printer.print(client.api().createToken(body), CreateCommand::format);
-            return 0;
         }
 
         private static String format(CreateTokenResponse created) {
@@ -206,37 +194,32 @@ public final class TokenCommand {
             name = "list",
             aliases = "ls",
             description = "List join tokens. Their secrets are not shown.",
-            footerHeading = "%nExamples:%n",
             footer = {"  fabric token list", "  fabric token list -o wide"})
     static final class ListCommand extends ApiCommand {
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             printer.print(client.api().listTokens(), tokens -> table(tokens, printer.isWide()));
-            return 0;
         }
     }
 
     @Command(
             name = "show",
             description = "Show a join token and the nodes that joined with it.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric token show t-0123456789abc")
     static final class ShowCommand extends ApiCommand {
         @Parameters(paramLabel = "ID", description = "Token ID.")
         private String id = "";
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             JsonNode token = client.api().getToken(id).json();
             printer.print(token, () -> YamlCodec.format(token));
-            return 0;
         }
     }
 
     @Command(
             name = "revoke",
             description = "Revoke a join token so that no more nodes can join with it.",
-            footerHeading = "%nExamples:%n",
             footer = "  fabric token revoke t-0123456789abc --cascade")
     static final class RevokeCommand extends ApiCommand {
         @Parameters(paramLabel = "ID", description = "Token ID.")
@@ -249,7 +232,7 @@ public final class TokenCommand {
         private ConfirmationPrompt confirmation = new ConfirmationPrompt();
 
         @Override
-        public Integer call() throws IOException {
+        protected void run() throws IOException {
             if (cascade) {
                 confirmation.require("Revoke token " + id + " and quarantine all nodes that joined with it?");
             }
@@ -257,7 +240,6 @@ public final class TokenCommand {
                     client.api().revokeToken(id, cascade),
                     token -> "Revoked token " + token.id()
                             + (cascade ? " and quarantined the nodes that joined with it" : "") + ".\n");
-            return 0;
         }
     }
 

@@ -30,9 +30,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs an agent from startup until idle, so that the JVM can archive its classes for class data sharing (CDS). It runs
- * in a separate process so that the archive contains only the classes that an agent needs, which saves memory in every
- * agent. It uses the manager started by {@link CdsTraining} and a fake WireGuard backend.
+ * Runs an agent with a fake WireGuard backend, so that the JVM can archive its classes for class data sharing (CDS). It
+ * has its own process so that the archive holds only what agents need. {@link CdsTraining} starts its manager.
  */
 final class AgentCdsTraining {
     /** Packages in the agent JAR whose classes are loaded only with a real WireGuard backend. */
@@ -51,11 +50,7 @@ final class AgentCdsTraining {
 
     private AgentCdsTraining() {}
 
-    /**
-     * Runs the agent training.
-     *
-     * @param args an unused directory for the node data
-     */
+    /** @param args an unused directory for the node data */
     public static void main(String[] args) throws IOException, InterruptedException {
         Path directory = Path.of(args[0]);
         CdsTraining.runCli("peer", "join", "--token", "none", "--data", directory.toString());
@@ -116,10 +111,7 @@ final class AgentCdsTraining {
         }
     }
 
-    /**
-     * A fake WireGuard backend that always reports the interfaces as absent, so the agent keeps trying to create them
-     * with all other nodes as peers.
-     */
+    /** A fake WireGuard backend that reports no interfaces, so the agent keeps applying its full configuration. */
     private static final class FakeBackend implements WireGuardBackend {
         /** A latch that opens once the agent has applied its initial configuration and one that adds a peer. */
         private final CountDownLatch configured = new CountDownLatch(2);

@@ -44,11 +44,7 @@ public final class CdsTraining {
 
     private CdsTraining() {}
 
-    /**
-     * Runs the training.
-     *
-     * @param args optionally, the file to which the agent's class list is written, for a separate archive
-     */
+    /** @param args optionally, the file to which the agent's class list is written, for a separate archive */
     public static void main(String[] args) throws IOException, InterruptedException {
         Path directory = Files.createTempDirectory("fabric-rehearsal-");
         try {
@@ -83,13 +79,8 @@ public final class CdsTraining {
             runCli("node", "list", "--context", context);
             runCli("status", "-o", "json", "--context", context);
             runCli("status", "--data", data.toString());
-            runCli(
-                    "peer",
-                    "join",
-                    "--token",
-                    "none",
-                    "--data",
-                    directory.resolve("p1").toString());
+            String peerData = directory.resolve("p1").toString();
+            runCli("peer", "join", "--token", "none", "--data", peerData);
             runCli("--help");
             runCli("tokn");
             if (agentClassList != null) {
@@ -116,7 +107,9 @@ public final class CdsTraining {
         agent.environment().put(AgentCdsTraining.TOKEN_VARIABLE, token);
         int status = agent.start().waitFor();
         if (status != 0) {
-            throw new IOException("agent CDS training exited with status " + status);
+            throw new IOException(
+                    "the agent run that records classes for the class data sharing archive exited with status "
+                            + status);
         }
     }
 
@@ -128,7 +121,6 @@ public final class CdsTraining {
         }
     }
 
-    /** Returns a TCP port that is currently unused. */
     public static int freePort() throws IOException {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
@@ -150,7 +142,6 @@ public final class CdsTraining {
                 false);
     }
 
-    /** Runs a {@code fabric} command in this process and returns its standard output. */
     static String runCli(String... arguments) {
         StringWriter out = new StringWriter();
         CommandLine commandLine = FabricCommand.commandLine(arguments);
@@ -160,12 +151,7 @@ public final class CdsTraining {
         return out.toString();
     }
 
-    /**
-     * Loads the classes of the selected JARs without initializing them.
-     *
-     * @param modules the name prefixes of the JARs
-     * @param directories the directories inside the JARs; an empty string selects all
-     */
+    /** Loads, without initializing, the classes in the given directories of the JARs that belong to the modules. */
     static void loadClasses(List<String> modules, List<String> directories) throws IOException {
         for (String entry : System.getProperty("java.class.path").split(":", -1)) {
             Path jar = Path.of(entry);
@@ -194,7 +180,8 @@ public final class CdsTraining {
             Class<?> unused = Class.forName(name, false, CdsTraining.class.getClassLoader());
         } catch (ClassNotFoundException | LinkageError e) {
             // The class depends on a missing optional library, so it is not loaded at run time either.
-            System.err.println("Not archiving class that cannot be loaded: " + name);
+            System.err.println(
+                    "Omitting a class from the class data sharing archive because it cannot be loaded: " + name);
         }
     }
 }

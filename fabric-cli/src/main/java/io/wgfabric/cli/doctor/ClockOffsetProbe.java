@@ -28,11 +28,6 @@ final class ClockOffsetProbe {
     private final HttpClient client;
     private final InstantSource clock;
 
-    /**
-     * Creates a probe that compares managers' clocks with the given local clock.
-     *
-     * @param trust decides which managers are trusted; validity periods are ignored
-     */
     ClockOffsetProbe(ClusterTrustManager trust, InstantSource clock) {
         this.clock = clock;
         client = HttpClient.newBuilder()
@@ -42,10 +37,8 @@ final class ClockOffsetProbe {
     }
 
     /**
-     * Returns how far a manager's clock is ahead of the local clock, to about a second. Blocks for a few seconds at
-     * most and sends no secrets.
-     *
-     * @return empty if the manager is unreachable, is not in the cluster or reports no time
+     * Returns how far a manager's clock is ahead of the local clock, to about a second. Sends no secrets. Returns empty
+     * if the manager is unreachable, is not in the cluster or reports no time.
      */
     Optional<Duration> offset(String manager) {
         HttpRequest request = HttpRequest.newBuilder(URI.create("https://" + manager + "/healthz"))
@@ -64,10 +57,7 @@ final class ClockOffsetProbe {
         }
     }
 
-    /**
-     * Computes the clock offset at the midpoint of the round trip. The {@code Date} header is truncated to seconds, so
-     * half a second is added.
-     */
+    /** Computes the clock offset at the midpoint of the round trip. Adds 0.5 s because HTTP dates are truncated. */
     static Duration offset(String date, Instant sentAt, Instant receivedAt) {
         Instant remoteTime =
                 ZonedDateTime.parse(date, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant();
@@ -75,10 +65,7 @@ final class ClockOffsetProbe {
         return Duration.between(midpoint, remoteTime.plusMillis(500));
     }
 
-    /**
-     * Trusts a manager of the cluster even if its certificate is expired or not yet valid, because either clock may be
-     * wrong.
-     */
+    /** Trusts the cluster's managers regardless of certificate validity dates, because either clock may be wrong. */
     private static final class ExpiryIgnoringTrustManager extends X509ExtendedTrustManager {
         private final ClusterTrustManager trust;
 

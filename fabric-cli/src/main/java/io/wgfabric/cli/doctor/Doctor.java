@@ -19,6 +19,7 @@ import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.FabricClientException;
 import io.wgfabric.manager.server.ConnectivityProbe;
 import io.wgfabric.manager.server.ManagerApiClientFactory;
+import io.wgfabric.manager.server.ManagerApiClientFactory.ClientWithTrust;
 import io.wgfabric.manager.storage.HostPort;
 import io.wgfabric.manager.storage.ServerSettings;
 import java.io.IOException;
@@ -45,9 +46,8 @@ final class Doctor {
     }
 
     /**
-     * Runs all applicable checks.
+     * Runs all diagnostic checks that apply to this host.
      *
-     * @param dataDir the data directory, which may contain a node
      * @param operatorFile an operator credential file; with one and no node, this host is a workstation and host checks
      *     are skipped
      * @param preferOperator whether to query the managers with that credential even if there is a node
@@ -64,7 +64,7 @@ final class Doctor {
         try {
             installation = NodeInstallation.load(dataDir);
         } catch (IOException | RuntimeException e) {
-            add(Finding.failed("data", "cannot read " + dataDir, String.valueOf(e.getMessage())));
+            add(Finding.failed("data", "cannot read the data directory " + dataDir, String.valueOf(e.getMessage())));
             installation = new NodeInstallation(dataDir, null, null);
         }
         if (installation.node() != null || operatorFile == null) {
@@ -77,10 +77,9 @@ final class Doctor {
             checkNode(installation, installation.node());
         }
         try {
-            ManagerApiClientFactory.ClientWithTrust connection =
-                    operatorFile != null && (preferOperator || installation.node() == null)
-                            ? ManagerApiClientFactory.forOperatorWithTrust(operatorFile)
-                            : connect(installation);
+            ClientWithTrust connection = operatorFile != null && (preferOperator || installation.node() == null)
+                    ? ManagerApiClientFactory.forOperatorWithTrust(operatorFile)
+                    : connect(installation);
             if (connection != null) {
                 checkManagers(installation, connection);
             }
@@ -93,23 +92,20 @@ final class Doctor {
         findings.add(finding);
     }
 
-    private static ManagerApiClientFactory.@Nullable ClientWithTrust connect(NodeInstallation installation)
-            throws IOException {
+    private static @Nullable ClientWithTrust connect(NodeInstallation installation) throws IOException {
         NodeStore node = installation.node();
         if (node == null) {
             return null;
         }
         return installation.settings() == null
-                ? new ManagerApiClientFactory.ClientWithTrust(
-                        NodeClientFactory.of(node), NodeClientFactory.trustManager(node.identityStore()))
+                ? new ClientWithTrust(NodeClientFactory.of(node), NodeClientFactory.trustManager(node.identityStore()))
                 : ManagerApiClientFactory.forDataDirectoryWithTrust(installation.dataDir());
     }
 
     private void checkHost(NodeInstallation installation) {
         add(HostChecks.checkPrivileges(HostProbe.privileges(), installation.hasTunnel()));
         if (installation.hasTunnel()) {
-            WireGuardBackendFactory.HostCapabilities capabilities =
-                    WireGuardBackendFactory.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
+            var capabilities = WireGuardBackendFactory.detectCapabilities(ServerSettings.DEFAULT_INTERFACE);
             findings.addAll(HostChecks.checkPrograms(capabilities));
             if (!capabilities.hasKernelSupport()) {
                 add(HostChecks.checkInotify(
@@ -122,11 +118,13 @@ final class Doctor {
                 findings.addAll(HostChecks.checkPermissions(HostProbe.fileModes(installation.privatePaths())));
             }
         } catch (IOException e) {
-            add(Finding.failed("disk", "cannot inspect " + installation.dataDir(), String.valueOf(e.getMessage())));
+            add(Finding.failed(
+                    "disk",
+                    "cannot inspect the data directory " + installation.dataDir(),
+                    String.valueOf(e.getMessage())));
         }
     }
 
-    /** Checks the ports that a new node would use. */
     private void checkDefaultPorts() {
         checkUdpPort(ServerSettings.DEFAULT_WIREGUARD_PORT, "--wireguard-port");
         checkUdpPort(ServerSettings.DEFAULT_WIREGUARD_PORT + 1, "--spare-port");
@@ -158,11 +156,8 @@ final class Doctor {
                 checkManagerPorts(settings, installation);
             }
             if (identity.interfaceName() != null && node.netmapFile().read().isPresent()) {
-                String name = identity.interfaceName();
                 int port = settings == null ? identity.mainPort() : settings.wireguardPort();
-                add(NodeChecks.checkInterface(
-                        new InterfaceState(name, HostProbe.hasInterface(name), port, HostProbe.isUdpPortInUse(port)),
-                        installation.startCommand()));
+                checkInterface(identity.interfaceName(), port, installation.startCommand());
                 checkRouting(node, identity, installation.startCommand());
             }
         } catch (IOException | RuntimeException e) {
@@ -170,12 +165,14 @@ final class Doctor {
         }
     }
 
-    /**
-     * Returns how far the first responding manager's clock is ahead of the local clock, or null if none reports its
-     * time.
-     */
+    private void checkInterface(String name, int port, String startCommand) {
+        var state = new InterfaceState(name, HostProbe.hasInterface(name), port, HostProbe.isUdpPortInUse(port));
+        add(NodeChecks.checkInterface(state, startCommand));
+    }
+
+    /** Returns how far the first responding manager's clock is ahead of the local clock. */
     private @Nullable Duration clockOffset(NodeInstallation installation) throws IOException {
-        ManagerApiClientFactory.ClientWithTrust connection = connect(installation);
+        ClientWithTrust connection = connect(installation);
         if (connection == null) {
             return null;
         }
@@ -206,25 +203,19 @@ final class Doctor {
     }
 
     private boolean isThisCluster(NodeInstallation installation, HostPort api) throws IOException {
-        return new ClockOffsetProbe(
-                        ManagerApiClientFactory.forDataDirectoryWithTrust(installation.dataDir())
-                                .trust(),
-                        clock)
+        ClientWithTrust connection = ManagerApiClientFactory.forDataDirectoryWithTrust(installation.dataDir());
+        return new ClockOffsetProbe(connection.trust(), clock)
                 .offset(api.toString())
                 .isPresent();
     }
 
-    private void checkManagers(NodeInstallation installation, ManagerApiClientFactory.ClientWithTrust connection)
-            throws IOException {
+    private void checkManagers(NodeInstallation installation, ClientWithTrust connection) throws IOException {
         List<ManagerReport> reports =
                 new ManagerStatusCollector(connection.client(), connection.trust(), clock).probeAll();
         for (ManagerReport report : reports) {
             boolean unreachable =
                     report.error() != null && report.error().type().equals("unreachable");
-            Optional<String> tunnel = unreachable
-                    ? HostProbe.vpnInterfaceFor(HostPort.parse(report.address(), ServerSettings.DEFAULT_PORT)
-                            .host())
-                    : Optional.empty();
+            Optional<String> tunnel = unreachable ? HostProbe.vpnInterfaceFor(host(report)) : Optional.empty();
             add(tunnel.map(link -> ManagerChecks.unreachableThroughVpn(report, link))
                     .orElseGet(() -> ManagerChecks.checkReachability(report)));
             if (report.status() != null || report.clockOffset() != null) {
@@ -248,6 +239,10 @@ final class Doctor {
         }
     }
 
+    private static String host(ManagerReport report) {
+        return HostPort.parse(report.address(), ServerSettings.DEFAULT_PORT).host();
+    }
+
     private void checkRouting(NodeStore node, IdentityStore.Identity identity, String startCommand) {
         try {
             Netmap netmap = LocalNodeStatus.netmap(node, identity);
@@ -255,27 +250,19 @@ final class Doctor {
                     String.valueOf(identity.interfaceName()),
                     LocalNodeStatus.findRouteLeak(netmap, identity.node()).orElse(null)));
             GatewaySettings gateways = netmap.gateways();
-            if (gateways != null
-                    && netmap.member(identity.node())
-                            .filter(Netmap.Member::isGateway)
-                            .isPresent()) {
+            Optional<Netmap.Member> self = netmap.member(identity.node());
+            if (gateways != null && self.filter(Netmap.Member::isGateway).isPresent()) {
                 String name = WireGuardBackendFactory.deviceInterface(String.valueOf(identity.interfaceName()));
-                add(NodeChecks.checkInterface(
-                        new InterfaceState(
-                                name,
-                                HostProbe.hasInterface(name),
-                                gateways.port(),
-                                HostProbe.isUdpPortInUse(gateways.port())),
-                        startCommand));
+                checkInterface(name, gateways.port(), startCommand);
             }
-            if (netmap.member(identity.node()).map(Netmap.Member::routes).isPresent()) {
+            if (self.map(Netmap.Member::routes).isPresent()) {
                 HostProbe.offloadFeatures()
                         .forEach((link, features) -> findings.addAll(HostChecks.checkOffloads(link, features)));
             }
             LocalNodeStatus.firewallConflicts(netmap, identity)
                     .forEach(conflict -> add(NodeChecks.firewallFinding(conflict)));
         } catch (IOException e) {
-            add(Finding.failed("way", "this node has no netmap", String.valueOf(e.getMessage())));
+            add(Finding.failed("way", "this node has no network configuration", String.valueOf(e.getMessage())));
         }
     }
 
@@ -302,8 +289,7 @@ final class Doctor {
 
     private void checkPathMtus(String interfaceName, List<ManagerReport> reports) {
         List<UnderlayPath> underlays = reports.stream()
-                .map(report -> HostPort.parse(report.address(), ServerSettings.DEFAULT_PORT)
-                        .host())
+                .map(Doctor::host)
                 .distinct()
                 .flatMap(host -> HostProbe.underlayPath(interfaceName, host).stream())
                 .limit(MAX_MTU_PATHS)

@@ -24,7 +24,6 @@ import tools.jackson.databind.node.JsonNodeFactory;
         name = "doctor",
         description = "Diagnose this host, its node and the managers that it knows, and suggest fixes. Changes"
                 + " nothing. Exits with status 1 if a check fails; warnings do not count.",
-        footerHeading = "%nExamples:%n",
         footer = {
             "  fabric doctor                          works before joining, too",
             "  fabric doctor --data /srv/fabric -o json",

@@ -1,18 +1,11 @@
 package io.wgfabric.cli.doctor;
 
-/**
- * The result of one diagnostic check.
- *
- * @param check the short name of the check
- * @param message a one-line description of the result
- * @param remedy the suggested fix; empty if none is needed
- */
+/** The result of one diagnostic check. The remedy is a suggested fix, or empty if none is needed. */
 public record Finding(String check, Severity severity, String message, String remedy) {
 
-    /** The severity of a finding. */
     public enum Severity {
         OK("ok"),
-        /** Working now, but may fail soon. */
+        /** The checked item works now, but may fail soon. */
         WARNING("warn"),
         FAILED("FAILED");
 
@@ -39,7 +32,6 @@ public record Finding(String check, Severity severity, String message, String re
         return new Finding(check, Severity.FAILED, message, remedy);
     }
 
-    /** Returns the message and the remedy as one line. */
     public String summary() {
         return remedy.isEmpty() ? message : message + ": " + remedy;
     }

@@ -22,10 +22,7 @@ final class HostChecks {
 
     static final long LOW_FREE_BYTES = 500L << 20;
 
-    /**
-     * The number of inotify instances that a node needs: one for each of its two WireGuard interfaces. Both exist
-     * during key rotation.
-     */
+    /** The inotify instances that a node needs: one for each of the two wireguard-go processes during key rotation. */
     static final int REQUIRED_INOTIFY_INSTANCES = 2;
 
     private static final Set<PosixFilePermission> NON_OWNER_PERMISSIONS =
@@ -33,56 +30,41 @@ final class HostChecks {
     private static final Set<PosixFilePermission> NON_OWNER_WRITE =
             EnumSet.of(PosixFilePermission.GROUP_WRITE, PosixFilePermission.OTHERS_WRITE);
 
-    /** The version reported by wireguard-go builds with segmentation offloads, including Debian's 0.0.20231211. */
+    /** The first wireguard-go version with segmentation offloads. Debian's 0.0.20231211 also reports this version. */
     private static final String FIRST_OFFLOAD_VERSION = "v0.0.20230223";
 
     private HostChecks() {}
 
-    /** The POSIX permissions of a file or directory. */
     record FileMode(Path path, boolean isDirectory, Set<PosixFilePermission> permissions) {}
 
-    /**
-     * Checks that the process has the privileges that the node needs.
-     *
-     * @param tunnel whether the node has, or will have, a WireGuard interface
-     */
     static Finding checkPrivileges(ProcessPrivileges privileges, boolean tunnel) {
         if (!tunnel) {
             return ok("root", "a manager without a tunnel needs no privileges");
         }
+        String user = "user " + privileges.uid();
         if (privileges.netAdmin()) {
-            return ok(
-                    "root",
-                    privileges.uid() == 0
-                            ? "running as root"
-                            : "user " + privileges.uid() + " can create network interfaces");
+            return ok("root", privileges.uid() == 0 ? "running as root" : user + " can create network interfaces");
         }
-        return privileges.uid() == 0
-                ? failed(
-                        "root",
-                        "root lacks CAP_NET_ADMIN and cannot create network interfaces",
-                        "start the container with --cap-add NET_ADMIN")
-                : failed(
-                        "root",
-                        "running as user " + privileges.uid() + ", not root",
-                        "run this command and the node as root");
+        if (privileges.uid() == 0) {
+            String message = "root lacks CAP_NET_ADMIN and cannot create network interfaces";
+            return failed("root", message, "start the container with --cap-add NET_ADMIN");
+        }
+        return failed("root", "running as " + user + ", not root", "run this command and the node as root");
     }
 
     static List<Finding> checkPrograms(WireGuardBackendFactory.HostCapabilities capabilities) {
         List<Finding> findings = new ArrayList<>();
         findings.add(
                 capabilities.hasIp()
-                        ? ok("ip", "installed")
+                        ? ok("ip", "the ip command is installed")
                         : failed("ip", "the ip command is not installed", "install the package iproute2"));
         if (capabilities.hasWg()) {
-            findings.add(ok("wg", "installed"));
+            findings.add(ok("wg", "the wg command is installed"));
         } else if (capabilities.hasKernelSupport()) {
             findings.add(failed("wg", "the wg command is not installed", "install the package wireguard-tools"));
         } else {
-            findings.add(warning(
-                    "wg",
-                    "the wg command is not installed, so the interface cannot be inspected",
-                    "install the package wireguard-tools"));
+            String message = "the wg command is not installed, so the interface cannot be inspected";
+            findings.add(warning("wg", message, "install the package wireguard-tools"));
         }
         findings.addAll(checkWireGuard(capabilities));
         return findings;
@@ -92,12 +74,10 @@ final class HostChecks {
         if (capabilities.hasKernelSupport()) {
             return List.of(ok("wireguard", "kernel WireGuard is available"));
         }
+        String missing = "kernel WireGuard is unavailable and " + capabilities.implementation() + " is not installed";
         Finding program = capabilities.hasUserspace()
                 ? checkUserspace(capabilities)
-                : failed(
-                        "wireguard",
-                        "kernel WireGuard is unavailable and " + capabilities.implementation() + " is not installed",
-                        "modprobe wireguard, or install the package wireguard-go");
+                : failed("wireguard", missing, "modprobe wireguard, or install the package wireguard-go");
         Finding device = capabilities.hasTun()
                 ? ok("tun", "/dev/net/tun exists")
                 : failed("tun", "/dev/net/tun is missing", "modprobe tun; for a container, --device /dev/net/tun");
@@ -109,11 +89,11 @@ final class HostChecks {
         boolean old = capabilities.version().compareTo(FIRST_OFFLOAD_VERSION) < 0;
         boolean needsOld = capabilities.hasIpv6() || capabilities.hasSecondaryAddress();
         if (versionKnown && old && !needsOld) {
-            return warning(
-                    "wireguard",
-                    "wireguard-go " + capabilities.version() + " has a fifth of the throughput of newer versions",
-                    "on Debian 12, enable backports, run 'apt install -t"
-                            + " bookworm-backports wireguard-go' and reboot");
+            String message =
+                    "wireguard-go " + capabilities.version() + " has a fifth of the throughput of newer versions";
+            String remedy =
+                    "on Debian 12, enable backports, run 'apt install -t bookworm-backports wireguard-go' and reboot";
+            return warning("wireguard", message, remedy);
         }
         if (versionKnown && !old && needsOld) {
             String defect = capabilities.hasIpv6()
@@ -129,10 +109,7 @@ final class HostChecks {
     }
 
     /**
-     * Checks UDP GRO forwarding on an interface of a subnet router or exit node. It lets the kernel coalesce forwarded
-     * UDP packets, as it does for TCP.
-     *
-     * @param features the output of {@code ethtool -k}; an interface without support yields no finding
+     * Checks that a router's interface coalesces forwarded UDP packets (GRO), given the output of {@code ethtool -k}.
      */
     static List<Finding> checkOffloads(String link, String features) {
         List<String> lines = features.lines().toList();
@@ -145,12 +122,7 @@ final class HostChecks {
                 : List.of();
     }
 
-    /**
-     * Checks the inotify instance limit. Each {@code wireguard-go} process needs an instance and exits immediately
-     * without one.
-     *
-     * @param available how many of the {@link #REQUIRED_INOTIFY_INSTANCES} this user can allocate
-     */
+    /** Checks that enough inotify instances are available. Each {@code wireguard-go} process exits without one. */
     static Finding checkInotify(int available) {
         if (available >= REQUIRED_INOTIFY_INSTANCES) {
             return ok("limits", "enough inotify instances are available for wireguard-go");
@@ -161,11 +133,7 @@ final class HostChecks {
                 : warning("limits", "only one inotify instance is available, but key rotation needs two", remedy);
     }
 
-    /**
-     * Checks the size limit of the kernel's neighbor table. Above it, the kernel drops packets while evicting entries.
-     *
-     * @param limits values by sysctl name; if empty, there is no finding
-     */
+    /** Checks that the kernel's neighbor (ARP) table limits, given by sysctl name, exceed the number of nodes. */
     static List<Finding> checkNeighborLimits(int nodes, SortedMap<String, Integer> limits) {
         if (limits.isEmpty()) {
             return List.of();
@@ -178,11 +146,6 @@ final class HostChecks {
         return List.of(remedy.isEmpty() ? ok("limits", message) : warning("limits", message, "sysctl -w" + remedy));
     }
 
-    /**
-     * Checks that a directory has enough free disk space.
-     *
-     * @param freeBytes the space available to the current user
-     */
     static Finding checkDisk(Path directory, long freeBytes) {
         String message = freeBytes / (1 << 20) + " MiB free in " + directory;
         String remedy = "free up disk space or move the directory; a manager stops if it cannot write";
@@ -192,7 +155,6 @@ final class HostChecks {
         return freeBytes < LOW_FREE_BYTES ? warning("disk", message, remedy) : ok("disk", message);
     }
 
-    /** Checks that the files and directories are accessible only to their owner. */
     static List<Finding> checkPermissions(List<FileMode> modes) {
         List<Finding> findings = new ArrayList<>();
         for (FileMode mode : modes) {
@@ -207,10 +169,8 @@ final class HostChecks {
                 // Only a warning: the files have their own permissions, and volumes are often mounted this way.
                 findings.add(warning("rights", mode.path() + " is accessible to other users", remedy));
             } else {
-                findings.add(failed(
-                        "rights",
-                        mode.path() + " is " + (writable ? "writable" : "readable") + " by other users",
-                        remedy));
+                String access = writable ? "writable" : "readable";
+                findings.add(failed("rights", mode.path() + " is " + access + " by other users", remedy));
             }
         }
         return findings.isEmpty()

@@ -34,7 +34,7 @@ final class HostProbe {
     private static final Path PROC_STATUS = Path.of("/proc/self/status");
     private static final Path PROC_SYS = Path.of("/proc/sys");
 
-    /** Matches the MTU that a router or the local stack reports for an oversized packet that must not be fragmented. */
+    /** Matches the MTU that ping prints when a packet is too large to send unfragmented. */
     private static final Pattern MTU_PATTERN = Pattern.compile("mtu ?= ?([0-9]{2,5})");
 
     private static final int SMALL_PAYLOAD_BYTES = 56;
@@ -66,9 +66,7 @@ final class HostProbe {
         return existing.toFile().getUsableSpace();
     }
 
-    /**
-     * Returns how many inotify instances this user can allocate, up to {@code max}. Each Java watch service uses one.
-     */
+    /** Returns how many inotify instances this user can allocate, up to {@code max}. Each watch service uses one. */
     static int availableInotifyInstances(int max) {
         List<WatchService> services = new ArrayList<>();
         try {
@@ -91,10 +89,7 @@ final class HostProbe {
         }
     }
 
-    /**
-     * Returns the kernel's neighbor table limits by sysctl name. Empty in a network namespace, which lacks these
-     * settings.
-     */
+    /** Returns the kernel's neighbor table limits by sysctl name. They are absent in a network namespace. */
     static SortedMap<String, Integer> neighborLimits() {
         SortedMap<String, Integer> limits = new TreeMap<>();
         for (String family : List.of("ipv4", "ipv6")) {
@@ -111,7 +106,6 @@ final class HostProbe {
         return limits;
     }
 
-    /** Returns the permissions of the paths that exist. */
     static List<FileMode> fileModes(List<Path> paths) throws IOException {
         List<FileMode> modes = new ArrayList<>();
         for (Path path : paths) {
@@ -150,7 +144,7 @@ final class HostProbe {
         }
     }
 
-    /** Returns the underlay path to a host, or empty if it is reached through the WireGuard interface itself. */
+    /** Returns the physical route to a host, or empty if the host is reached through the WireGuard interface. */
     static Optional<UnderlayPath> underlayPath(String interfaceName, String host) {
         try (DatagramSocket socket = new DatagramSocket()) {
             InetAddress destination = InetAddress.getByName(host);
@@ -173,11 +167,7 @@ final class HostProbe {
         }
     }
 
-    /**
-     * Tests a network path's MTU by pinging with packets that must not be fragmented.
-     *
-     * @return null if ping(8) is not installed
-     */
+    /** Tests a path's MTU with pings that must not be fragmented. Returns null if ping is not installed. */
     static @Nullable MtuProbeResult probeMtu(UnderlayPath path) {
         int headers = path.ipv6() ? IPV6_ICMP_HEADER_BYTES : IPV4_ICMP_HEADER_BYTES;
         String large = ping(path.destination(), path.maxPacketSize() - headers);
@@ -195,25 +185,16 @@ final class HostProbe {
         return output.contains("bytes from");
     }
 
-    /** Returns the path MTU reported in ping's output, or 0 if there is none. */
     static int parseReportedMtu(String output) {
         Matcher matcher = MTU_PATTERN.matcher(output);
         return matcher.find() ? Integer.parseInt(matcher.group(1)) : 0;
     }
 
-    /**
-     * Sends one ping of the given size with fragmentation prohibited.
-     *
-     * @return the output of ping(8), or null if it is not installed
-     */
     private static @Nullable String ping(String destination, int bytes) {
         return run("ping", "-n", "-c", "1", "-W", "1", "-M", "do", "-s", String.valueOf(bytes), destination);
     }
 
-    /**
-     * Returns the output of {@code ethtool -k} for each device-backed interface. The output is empty if ethtool is not
-     * installed.
-     */
+    /** Returns the output of {@code ethtool -k} for each physical interface, or empty strings without ethtool. */
     static SortedMap<String, String> offloadFeatures() throws SocketException {
         SortedMap<String, String> features = new TreeMap<>();
         NetworkInterface.networkInterfaces()
@@ -223,7 +204,6 @@ final class HostProbe {
         return features;
     }
 
-    /** Returns a program's output, or null if it is not installed. */
     private static @Nullable String run(String... command) {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().put("LC_ALL", "C");

@@ -21,12 +21,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Diagnostic checks that examine each manager's reported status and compare the managers with each other. All methods
- * are pure functions.
- */
+/** Pure diagnostic checks that examine each manager's reported status and compare the managers with each other. */
 final class ManagerChecks {
-    /** The clock skew that triggers a warning, because a join token may then be rejected too early. */
+    /** The clock difference from a manager that triggers a warning, because join tokens may then be rejected early. */
     static final Duration CLOCK_SKEW_WARNING = Duration.ofSeconds(30);
 
     /** The maximum tolerated clock skew, beyond which a newly issued certificate appears not yet valid. */
@@ -65,7 +62,7 @@ final class ManagerChecks {
             return status == null ? "" : Objects.requireNonNullElse(status.digest(), "");
         }
 
-        /** Returns the version of the replicated state for which the manager reported its state hash. */
+        /** Returns the state version at which the manager computed its state digest. */
         StateVersion digestVersion() {
             return status == null || status.digestRevision() == null
                     ? stateVersion()
@@ -73,10 +70,7 @@ final class ManagerChecks {
         }
     }
 
-    /**
-     * A version of the replicated state: the epoch (disaster recovery counter) and the revision within it. The greater
-     * version is newer.
-     */
+    /** A version of the replicated state, ordered by epoch (the number of disaster recoveries) and then revision. */
     record StateVersion(long epoch, long revision) implements Comparable<StateVersion> {
         @Override
         public int compareTo(StateVersion other) {
@@ -95,29 +89,17 @@ final class ManagerChecks {
         }
         if (error.type().equals("untrusted") && report.clockOffset() != null) {
             // A manager that reported its time has proved that it belongs to the cluster.
-            if (report.clockOffset().abs().compareTo(CLOCK_SKEW_LIMIT) < 0) {
-                return failed(
-                        "manager",
-                        "the certificate of " + report.address()
-                                + " is expired or not yet valid, although its clock is correct",
-                        "restart that manager to renew it");
-            }
-            return failed(
-                    "manager",
-                    "the certificate of " + report.address()
-                            + " is expired or not yet valid according to the local clock",
-                    "correct the clock");
+            String message = "the certificate of " + report.address() + " is expired or not yet valid";
+            return report.clockOffset().abs().compareTo(CLOCK_SKEW_LIMIT) < 0
+                    ? failed("manager", message + ", although its clock is correct", "restart that manager to renew it")
+                    : failed("manager", message + " according to the local clock", "fix the wrong clock");
         }
         if (error.type().equals("untrusted")) {
-            return failed(
-                    "manager",
-                    "cannot verify that " + report.address() + " belongs to this cluster",
-                    "check which process is using that port (" + error.getMessage() + ")");
+            String remedy = "check which process is using that port (" + error.getMessage() + ")";
+            return failed("manager", "cannot verify that " + report.address() + " belongs to this cluster", remedy);
         }
-        return failed(
-                "manager",
-                "no response from " + report.address(),
-                "start the manager, open the port, or remove it with 'fabric node remove'");
+        String remedy = "start the manager, open the port, or remove it with 'fabric node remove'";
+        return failed("manager", "no response from " + report.address(), remedy);
     }
 
     static Finding checkClock(ManagerReport report) {
@@ -132,18 +114,16 @@ final class ManagerChecks {
         }
         String message = "this host's clock is " + formatSkew(skew)
                 + (clockOffset.isNegative() ? " ahead of " : " behind ") + report.name();
-        return skew.compareTo(CLOCK_SKEW_LIMIT) < 0
-                ? warning(
-                        "clock",
-                        message,
-                        "sync both with NTP before the skew reaches 5 minutes and certificates are rejected")
-                : failed(
-                        "clock",
-                        message,
-                        "sync both with NTP; certificates are rejected at a skew of 5 minutes or more");
+        if (skew.compareTo(CLOCK_SKEW_LIMIT) < 0) {
+            String remedy = "sync both clocks with NTP before the skew reaches 5 minutes and certificates are rejected";
+            return warning("clock", message, remedy);
+        }
+        return failed(
+                "clock",
+                message,
+                "sync both clocks with NTP; certificates are rejected at a skew of 5 minutes or more");
     }
 
-    /** Compares the managers' clocks with each other and with the time recorded in the replicated state. */
     static List<Finding> checkClusterTime(List<ManagerReport> reports) {
         List<Finding> findings = new ArrayList<>();
         Duration clusterLead = Duration.ZERO;
@@ -155,11 +135,10 @@ final class ManagerChecks {
             }
             Duration offset = Duration.ofMillis(Objects.requireNonNullElse(time.offsetMillis(), 0L));
             if (offset.abs().compareTo(ClusterClock.MAX_SKEW) > 0) {
-                findings.add(failed(
-                        "clock",
-                        "the clock of " + report.name() + " is " + formatSkew(offset.abs())
-                                + (offset.isNegative() ? " behind" : " ahead of") + " the other managers",
-                        "sync it with NTP"));
+                String direction = offset.isNegative() ? " behind" : " ahead of";
+                String message = "the clock of " + report.name() + " is " + formatSkew(offset.abs()) + direction
+                        + " the other managers";
+                findings.add(failed("clock", message, "sync that manager's clock with NTP"));
             }
             if (time.agreed() != null) {
                 Duration lead = Duration.between(time.agreed(), time.state());
@@ -167,34 +146,30 @@ final class ManagerChecks {
             }
         }
         if (clusterLead.compareTo(ClusterClock.MAX_SKEW) > 0) {
-            findings.add(failed(
-                    "time",
-                    "the cluster time is " + formatSkew(clusterLead)
-                            + " ahead of the managers' clocks, so nothing expires",
-                    "if the clocks are correct, run 'fabric time set'"));
+            String message = "the cluster time is " + formatSkew(clusterLead)
+                    + " ahead of the managers' clocks, so nothing expires";
+            findings.add(failed("time", message, "if the clocks are correct, run 'fabric time set'"));
         }
         return findings;
     }
 
-    /** Warns if the managers run different software versions, which indicates an unfinished upgrade. */
     static List<Finding> checkVersions(List<ManagerReport> reports) {
-        SortedMap<String, List<String>> byVersion = reports.stream()
-                .filter(report -> report.status() != null)
-                .collect(Collectors.groupingBy(
-                        ManagerChecks::version,
-                        TreeMap::new,
-                        Collectors.mapping(ManagerReport::name, Collectors.toList())));
+        SortedMap<String, List<String>> byVersion = new TreeMap<>();
+        for (ManagerReport report : reports) {
+            if (report.status() != null) {
+                byVersion
+                        .computeIfAbsent(report.status().version(), key -> new ArrayList<>())
+                        .add(report.name());
+            }
+        }
         if (byVersion.size() < 2) {
             return List.of();
         }
         String summary = byVersion.entrySet().stream()
                 .map(group -> String.join(", ", group.getValue()) + " on " + group.getKey())
                 .collect(Collectors.joining("; "));
-        return List.of(warning("version", "the managers run different versions: " + summary, "finish the upgrade"));
-    }
-
-    private static String version(ManagerReport report) {
-        return report.status() == null ? "" : report.status().version();
+        return List.of(
+                warning("version", "the managers run different versions: " + summary, "finish upgrading the managers"));
     }
 
     private static String formatSkew(Duration skew) {
@@ -202,7 +177,6 @@ final class ManagerChecks {
         return seconds < 600 ? seconds + " s" : seconds < 36_000 ? seconds / 60 + " min" : seconds / 3_600 + " h";
     }
 
-    /** Checks that the responding managers have a leader and agree on the state. */
     static List<Finding> checkState(List<ManagerReport> reports) {
         List<ManagerReport> responding =
                 reports.stream().filter(report -> report.status() != null).toList();
@@ -211,10 +185,8 @@ final class ManagerChecks {
         }
         List<Finding> findings = new ArrayList<>();
         if (responding.stream().noneMatch(report -> knowsLeader(report.status()))) {
-            findings.add(failed(
-                    STATE_CHECK,
-                    "the cluster has no leader and cannot commit changes",
-                    "start enough managers for a quorum and open 7800/tcp between them"));
+            String remedy = "start enough managers for a quorum and open 7800/tcp between them";
+            findings.add(failed(STATE_CHECK, "the cluster has no leader and cannot commit changes", remedy));
         }
         findings.addAll(checkDigests(responding));
         return findings;
@@ -236,28 +208,23 @@ final class ManagerChecks {
                 String digests = group.getValue().stream()
                         .map(report -> report.name() + " has " + abbreviate(report.digest()))
                         .collect(Collectors.joining(", "));
-                findings.add(failed(
-                        STATE_CHECK,
-                        "state digests differ at revision " + group.getKey().revision() + " (" + digests + ")",
-                        "replace the diverged manager (see docs/RUNBOOK.md)"));
+                String message =
+                        "state digests differ at revision " + group.getKey().revision() + " (" + digests + ")";
+                findings.add(failed(STATE_CHECK, message, "replace the diverged manager (see docs/RUNBOOK.md)"));
             }
         }
         StateVersion newest = byStateVersion.lastKey();
         for (Map.Entry<StateVersion, List<ManagerReport>> group :
                 byStateVersion.headMap(newest).entrySet()) {
             String names = group.getValue().stream().map(ManagerReport::name).collect(Collectors.joining(", "));
-            findings.add(warning(
-                    STATE_CHECK,
-                    names + " is lagging at revision " + group.getKey().revision() + " of " + newest.revision(),
-                    "wait, and restart it if it does not catch up"));
+            String message =
+                    names + " is lagging at revision " + group.getKey().revision() + " of " + newest.revision();
+            findings.add(warning(STATE_CHECK, message, "restart the lagging manager if it does not catch up"));
         }
         if (findings.isEmpty()) {
-            int count = responding.size();
-            findings.add(ok(
-                    STATE_CHECK,
-                    "revision " + newest.revision() + ", digest "
-                            + abbreviate(responding.get(0).digest())
-                            + (count == 1 ? " on 1 manager" : " on " + count + " managers")));
+            String digest = abbreviate(responding.get(0).digest());
+            String managers = responding.size() == 1 ? "1 manager" : responding.size() + " managers";
+            findings.add(ok(STATE_CHECK, "revision " + newest.revision() + ", digest " + digest + " on " + managers));
         }
         return findings;
     }
@@ -271,11 +238,6 @@ final class ManagerChecks {
         return digest.length() > DIGEST_PREFIX_LENGTH ? digest.substring(0, DIGEST_PREFIX_LENGTH) : digest;
     }
 
-    /**
-     * Checks the status that the managers report for the local node.
-     *
-     * @param startCommand the command that starts the node
-     */
     static Finding checkNodeStatus(NodeInfo node, String startCommand) {
         String name = node.name().text();
         String cause = node.standing().cause();
@@ -287,16 +249,13 @@ final class ManagerChecks {
             case "pending" -> warning("node", name + " is pending approval", "fabric node approve " + name);
             case "quarantined" ->
                 failed("node", name + " is quarantined: " + cause, "once resolved, run: fabric node release " + name);
-            case "suspect" -> warning("node", name + " has missed recent heartbeats", "check its log");
+            case "suspect" -> warning("node", name + " has missed recent heartbeats", "check the node's log");
             default -> failed("node", "the managers receive no heartbeats from " + name, "start it: " + startCommand);
         };
     }
 
-    /** Reports an unreachable manager whose traffic this host routes into a VPN tunnel. */
     static Finding unreachableThroughVpn(ManagerReport report, String tunnel) {
-        return failed(
-                "manager",
-                "no response from " + report.address() + ", which is routed through the tunnel " + tunnel,
-                "allow this traffic in that VPN, or exclude the managers' addresses from it");
+        String message = "no response from " + report.address() + ", which is routed through the tunnel " + tunnel;
+        return failed("manager", message, "allow this traffic in that VPN, or exclude the managers' addresses from it");
     }
 }

@@ -5,7 +5,6 @@ import io.wgfabric.api.common.NodeId;
 import io.wgfabric.cli.doctor.ManagerChecks.ManagerReport;
 import io.wgfabric.core.crypto.ClusterTrustManager;
 import io.wgfabric.core.wire.StatusResponse;
-import io.wgfabric.core.wire.StatusResponse.ManagerInfo;
 import io.wgfabric.manager.client.FabricClient;
 import io.wgfabric.manager.client.FabricClientException;
 import java.time.InstantSource;
@@ -16,14 +15,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import org.jspecify.annotations.Nullable;
 
 /** Queries all known managers in parallel. */
 final class ManagerStatusCollector {
     /** The maximum number of times to query the managers while waiting for all to report the same revision. */
     private static final int MAX_READS = 3;
 
-    /** The maximum number of newly discovered managers to query in addition to the known ones. A cluster has fewer. */
+    /** The maximum number of managers to query beyond the configured ones. Real clusters have fewer. */
     private static final int MAX_DISCOVERED = 32;
 
     private static final int PARALLELISM = 8;
@@ -31,19 +29,12 @@ final class ManagerStatusCollector {
     private final ControlClient client;
     private final ClockOffsetProbe clockProbe;
 
-    /**
-     * Creates a probe that queries managers through the given client.
-     *
-     * @param trust decides which managers the client trusts
-     */
     ManagerStatusCollector(ControlClient client, ClusterTrustManager trust, InstantSource clock) {
         this.client = client;
         clockProbe = new ClockOffsetProbe(trust, clock);
     }
 
-    /**
-     * Queries the known managers, then any others that they list. Blocks until the slowest one responds or times out.
-     */
+    /** Queries the known managers and any others that they list. Blocks until the slowest responds or times out. */
     List<ManagerReport> probeAll() {
         ExecutorService executor = Executors.newFixedThreadPool(PARALLELISM);
         try {
@@ -51,8 +42,11 @@ final class ManagerStatusCollector {
             List<ManagerReport> reports = new ArrayList<>(probe(List.copyOf(known), executor));
             Set<String> discovered = new LinkedHashSet<>();
             for (ManagerReport report : reports) {
-                apiAddresses(report.status()).forEach(discovered::add);
+                if (report.status() != null) {
+                    report.status().managers().forEach(manager -> discovered.add(manager.api()));
+                }
             }
+            discovered.remove("");
             discovered.removeAll(known);
             reports.addAll(probe(discovered.stream().limit(MAX_DISCOVERED).toList(), executor));
             for (int i = 1; i < MAX_READS && countStateVersions(reports) > 1; i++) {
@@ -62,15 +56,6 @@ final class ManagerStatusCollector {
         } finally {
             executor.shutdownNow();
         }
-    }
-
-    private static List<String> apiAddresses(@Nullable StatusResponse status) {
-        return status == null
-                ? List.of()
-                : status.managers().stream()
-                        .map(ManagerInfo::api)
-                        .filter(api -> !api.isEmpty())
-                        .toList();
     }
 
     private List<ManagerReport> probe(List<String> managers, ExecutorService executor) {

@@ -18,7 +18,7 @@ final class NodeConnectivityChecks {
 
     private NodeConnectivityChecks() {}
 
-    /** One of the two nodes being diagnosed, and the paths that it reports. */
+    /** One of the two nodes being diagnosed, with the tunnels that it reports to other nodes. */
     public record PairMember(NodeInfo node, List<PairInfo> pairs) {
         private String name() {
             return node.name().text();
@@ -39,7 +39,6 @@ final class NodeConnectivityChecks {
                     .orElse(null);
         }
 
-        /** Describes the node's WireGuard port for use in firewall advice. */
         private String describePort() {
             return node.endpoints().mainPort() + "/udp on " + name();
         }
@@ -59,25 +58,20 @@ final class NodeConnectivityChecks {
         String status = member.node().standing().status();
         String message = member.name() + " is " + status + ", "
                 + member.node().standing().cause();
+        String cloneRemedy =
+                "stop the cloned node; the original and the clone both lose packets while both are running";
+        String offlineRemedy = member.isDevice()
+                ? "enable the device's tunnel, and allow the UDP port shown by"
+                        + " 'fabric device gateways' through firewalls"
+                : "start the node's agent or check the agent's log";
         return switch (status) {
             case "online" ->
                 message.contains(NodeInfo.NodeStatus.CLONED_CAUSE_PREFIX)
-                        ? failed(
-                                "node",
-                                message,
-                                "stop the cloned node; the original and the clone"
-                                        + " both lose packets while both are running")
+                        ? failed("node", message, cloneRemedy)
                         : ok("node", member.name() + " is online");
             case "quarantined" -> failed("node", message, "fabric node release " + member.name());
             case "pending" -> failed("node", message, "fabric node approve " + member.name());
-            default ->
-                failed(
-                        "node",
-                        message,
-                        member.isDevice()
-                                ? "enable its tunnel, and allow the UDP port shown by"
-                                        + " 'fabric device gateways' through firewalls"
-                                : "start its agent or check the agent's log");
+            default -> failed("node", message, offlineRemedy);
         };
     }
 
@@ -85,22 +79,21 @@ final class NodeConnectivityChecks {
         String direction = from.name() + " to " + to.name();
         PairInfo pair = from.pairWith(to);
         if (pair == null) {
-            return warning("pair", from.name() + " has not reported on " + to.name() + " yet", "retry in a minute");
-        }
-        if (pair.path().equals("relayed")) {
             return warning(
                     "pair",
-                    direction + " is relayed through " + Objects.toString(pair.via(), "a hub"),
-                    "for a direct path, allow " + from.describePort() + " or " + to.describePort()
-                            + " through firewalls and NATs");
+                    from.name() + " has not reported on its tunnel to " + to.name() + " yet",
+                    "retry in a minute");
+        }
+        if (pair.path().equals("relayed")) {
+            String remedy = "for a direct path, allow " + from.describePort() + " or " + to.describePort()
+                    + " through firewalls and NATs";
+            return warning("pair", direction + " is relayed through " + Objects.toString(pair.via(), "a hub"), remedy);
         }
         long handshakeAge = Objects.requireNonNullElse(pair.handshakeSeconds(), Long.MAX_VALUE);
+        String remedy = "allow " + to.describePort()
+                + " through firewalls, or relay through a node that both can reach: fabric node hub";
         return handshakeAge <= MAX_SESSION_SECONDS
                 ? ok("pair", direction + " is direct, last handshake " + handshakeAge + " s ago")
-                : failed(
-                        "pair",
-                        direction + " has no WireGuard session",
-                        "allow " + to.describePort()
-                                + " through firewalls, or make a node that both can reach a hub: fabric node hub");
+                : failed("pair", direction + " has no WireGuard session", remedy);
     }
 }

@@ -12,20 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A data directory and the node installed in it.
- *
- * @param node null if there is none
- * @param settings the manager's settings; null for a peer
- */
+/** A data directory and the node in it, if any. {@code settings} is null unless that node is a manager. */
 record NodeInstallation(
         Path dataDir, @Nullable NodeStore node, @Nullable ServerSettings settings) {
 
-    /**
-     * Reads the node identity and manager settings, if any, from a data directory.
-     *
-     * @throws IOException if the directory cannot be read; the message suggests a fix
-     */
     static NodeInstallation load(Path dataDir) throws IOException {
         if (Files.isDirectory(dataDir) && !Files.isExecutable(dataDir)) {
             throw new IOException("permission denied for " + dataDir + "; run as root or as its owner");
@@ -38,17 +28,14 @@ record NodeInstallation(
         return new NodeInstallation(dataDir, store.hasJoined() ? store : null, null);
     }
 
-    /** Returns whether the node has a WireGuard interface, or would have one. */
     boolean hasTunnel() {
         return settings == null || settings.tunnel();
     }
 
-    /** Returns the command that starts the node. */
     String startCommand() {
         return "fabric " + (settings == null ? "peer run" : "server run") + " --data " + dataDir;
     }
 
-    /** Returns the files and directories that must be accessible only to their owner. */
     List<Path> privatePaths() {
         List<Path> paths = new ArrayList<>();
         if (node == null) {

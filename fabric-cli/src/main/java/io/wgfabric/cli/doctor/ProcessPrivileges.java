@@ -2,20 +2,11 @@ package io.wgfabric.cli.doctor;
 
 import java.util.Optional;
 
-/**
- * The privileges of a process.
- *
- * @param uid the effective user ID; 0 for root
- * @param netAdmin whether it has {@code CAP_NET_ADMIN}, which is needed to create interfaces; see capabilities(7)
- */
+/** The effective user ID of a process, and whether it has {@code CAP_NET_ADMIN} to create network interfaces. */
 record ProcessPrivileges(long uid, boolean netAdmin) {
     private static final int CAP_NET_ADMIN_BIT = 12;
 
-    /**
-     * Parses the privileges from a process's status file.
-     *
-     * @param status the contents of {@code /proc/self/status}; see proc_pid_status(5)
-     */
+    /** Parses the contents of {@code /proc/self/status}; see proc_pid_status(5). */
     static ProcessPrivileges parse(String status) {
         // The line lists the real, effective, saved and file system user IDs.
         long uid = field(status, "Uid:")

@@ -1,7 +1,4 @@
-/**
- * Diagnostics behind {@code fabric doctor} for a host, its node and the managers. Probes collect facts, and pure check
- * functions evaluate them.
- */
+/** The diagnostics of {@code fabric doctor}. Probes collect facts, and pure check functions evaluate them. */
 @NullMarked
 package io.wgfabric.cli.doctor;
 

@@ -12,16 +12,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Configures logging to standard error, one line per record. Libraries log only warnings and errors. */
 public final class ConsoleLogging {
-    /**
-     * The parent logger of this project. It is held strongly, because an unreferenced logger is garbage-collected along
-     * with its level.
-     */
+    /** The parent logger of this project. Without a strong reference, it would be garbage-collected with its level. */
     private static final Logger FABRIC_LOGGER = Logger.getLogger("io.wgfabric");
 
-    /**
-     * Javalin's logger, held so that its warnings about client errors can be suppressed. Metrics count those errors
-     * instead.
-     */
+    /** Javalin's logger, whose warnings about client errors are suppressed because metrics count those errors. */
     private static final Logger JAVALIN_LOGGER = Logger.getLogger("io.javalin");
 
     private static final ConsoleHandler CONSOLE = new ConsoleHandler();
@@ -31,11 +25,7 @@ public final class ConsoleLogging {
 
     private ConsoleLogging() {}
 
-    /**
-     * Sends all log records to standard error as text.
-     *
-     * @param level the level for this project's loggers
-     */
+    /** Sends all log records to standard error as text. The level applies to this project's loggers. */
     public static void configure(Level level, boolean stackTraces) {
         Logger root = Logger.getLogger("");
         for (Handler handler : root.getHandlers()) {
@@ -58,12 +48,7 @@ public final class ConsoleLogging {
         json = true;
     }
 
-    /**
-     * Writes a message to standard error, as a log record if JSON logging is enabled.
-     *
-     * @param prefix prepended in text mode
-     * @param requestId the ID of the related request, if known
-     */
+    /** Writes a prefixed line to standard error, or a log record without the prefix if JSON logging is enabled. */
     public static void printMessage(
             PrintWriter err, Level level, String prefix, String line, @Nullable RequestId requestId) {
         if (json && !Terminal.isRemote()) {
@@ -76,9 +61,8 @@ public final class ConsoleLogging {
     }
 
     /**
-     * Returns whether a library's log record is harmless noise. Two managers that connect to each other simultaneously
-     * close one connection, and a stopping manager closes all. Jetty warns about any bounded queue, and ours is bounded
-     * on purpose.
+     * Returns whether a library's log record is harmless noise. JGroups closes a connection when two managers connect
+     * simultaneously or one stops. Jetty warns about any bounded queue, and ours is bounded on purpose.
      */
     private static boolean isBenign(LogRecord record) {
         String name = record.getLoggerName();

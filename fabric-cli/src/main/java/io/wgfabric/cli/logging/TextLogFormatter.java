@@ -15,11 +15,6 @@ import java.util.logging.LogRecord;
 final class TextLogFormatter extends Formatter {
     private final boolean stackTraces;
 
-    /**
-     * Creates a formatter.
-     *
-     * @param stackTraces whether to append stack traces on separate lines
-     */
     TextLogFormatter(boolean stackTraces) {
         this.stackTraces = stackTraces;
     }

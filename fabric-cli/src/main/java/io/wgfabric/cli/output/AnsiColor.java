@@ -14,7 +14,6 @@ public enum AnsiColor {
         this.code = code;
     }
 
-    /** Text that a table displays in the given color. */
     record ColoredText(String text, AnsiColor color) {
         @Override
         public String toString() {
@@ -26,12 +25,10 @@ public enum AnsiColor {
         return new ColoredText(text, this);
     }
 
-    /** Wraps the text in the escape sequences that set and reset this color. */
     String colorize(String text) {
         return "\u001b[" + code + "m" + text + "\u001b[0m";
     }
 
-    /** Returns whether to color output, given the values of {@code NO_COLOR} and {@code TERM}. */
     static boolean isEnabled(boolean isTerminal, @Nullable String noColor, @Nullable String term) {
         boolean disabled = noColor != null && !noColor.isEmpty();
         return isTerminal && !disabled && !"dumb".equals(term);

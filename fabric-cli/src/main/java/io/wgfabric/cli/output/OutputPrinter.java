@@ -5,6 +5,7 @@ import io.wgfabric.manager.client.Response;
 import java.io.PrintWriter;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,6 @@ public final class OutputPrinter {
             completionCandidates = FormatCandidates.class)
     private OutputFormat format = OutputFormat.TABLE;
 
-    /** The format names, for help and shell completion. */
     static final class FormatCandidates implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
@@ -35,11 +35,7 @@ public final class OutputPrinter {
         }
     }
 
-    /**
-     * Prints a JSON value in the selected output format.
-     *
-     * @param table supplies the human-readable text; called only if it is printed
-     */
+    /** Prints a JSON value in the selected format. {@code table} is called only for human-readable output. */
     public void print(JsonNode value, Supplier<String> table) {
         PrintWriter out = out();
         out.print(render(value, table));
@@ -66,12 +62,11 @@ public final class OutputPrinter {
         };
     }
 
-    /** Returns whether the output format is human-readable. */
     public boolean isTable() {
         return format == OutputFormat.TABLE || format == OutputFormat.WIDE;
     }
 
-    /** Prints a note to standard error in table mode only, keeping it out of redirected output. */
+    /** Prints a hint for human readers to standard error, unless the output format is JSON or YAML. */
     public void note(String line) {
         if (isTable()) {
             progress(line);
@@ -95,9 +90,6 @@ public final class OutputPrinter {
     }
 
     public PrintWriter out() {
-        if (spec == null) {
-            throw new IllegalStateException("field was not injected by picocli");
-        }
-        return spec.commandLine().getOut();
+        return Objects.requireNonNull(spec).commandLine().getOut();
     }
 }

@@ -31,12 +31,11 @@ public final class TableCellFormatter {
         return String.format(Locale.ROOT, scaled < 9.95 ? "%.1f" : "%.0f", scaled) + units.charAt(unit);
     }
 
-    /** Returns the display name of a node's or token's role. */
     public static String role(String role) {
         return role.replace("mgmt", "manager");
     }
 
-    /** Returns the display name of a signing key, state or check that JSON output spells differently. */
+    /** Translates an identifier from the JSON API, such as {@code at-rest}, to the word shown in tables. */
     public static String label(String value) {
         return switch (value) {
             case "authority" -> "ca";

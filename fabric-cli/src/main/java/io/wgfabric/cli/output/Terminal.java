@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The terminal of the user who ran a command. It is this process's own terminal, except on a {@code CliDelegationServer}
- * thread. The launcher script detects it, because Java cannot test input and output separately.
+ * The terminal of the user who ran a command, which belongs to another process if the command was delegated. The
+ * launcher script detects it, because Java cannot test input and output separately.
  */
 public class Terminal {
     private static final ThreadLocal<@Nullable Terminal> REMOTE = new ThreadLocal<>();
@@ -47,12 +47,10 @@ public class Terminal {
         return REMOTE.get() != null;
     }
 
-    /** Returns whether the current thread's standard output is a terminal. */
     public static boolean isStdoutTty() {
         return current().stdoutIsTty;
     }
 
-    /** Returns whether the user can be prompted, which requires both input and output to be a terminal. */
     boolean isInteractive() {
         return stdoutIsTty && stdinIsTty;
     }

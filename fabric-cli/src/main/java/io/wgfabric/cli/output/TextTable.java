@@ -7,7 +7,6 @@ import java.util.List;
 public final class TextTable {
     private static final String GAP = "   ";
 
-    /** The minimum width of a wrapped last column. */
     private static final int MIN_WRAP_WIDTH = 20;
 
     private final List<List<Object>> rows = new ArrayList<>();
@@ -17,7 +16,6 @@ public final class TextTable {
         rows.add(List.of((Object[]) header));
     }
 
-    /** Creates a table with the given column headings. */
     public static TextTable of(List<String> header) {
         return new TextTable(header.toArray(String[]::new));
     }
@@ -26,17 +24,11 @@ public final class TextTable {
         rows.add(List.copyOf(cells));
     }
 
-    /** Wraps the last column so that lines do not exceed the given width. */
     public TextTable withMaxWidth(int width) {
         maxWidth = width;
         return this;
     }
 
-    /**
-     * Appends a row to the table.
-     *
-     * @param cells the values, rendered as strings; a {@link AnsiColor.ColoredText} is colored if colors are enabled
-     */
     public void row(Object... cells) {
         rows.add(List.of(cells));
     }
@@ -64,12 +56,10 @@ public final class TextTable {
             for (int i = 0; i < columns - 1; i++) {
                 Object cell = row.get(i);
                 String text = String.valueOf(cell);
-                line.append(
-                                color && cell instanceof AnsiColor.ColoredText colored
-                                        ? colored.color().colorize(text)
-                                        : text)
-                        .append(" ".repeat(widths[i] - text.length()))
-                        .append(GAP);
+                String shown = color && cell instanceof AnsiColor.ColoredText colored
+                        ? colored.color().colorize(text)
+                        : text;
+                line.append(shown).append(" ".repeat(widths[i] - text.length())).append(GAP);
             }
             List<String> lastCellLines =
                     wrap(String.valueOf(row.get(columns - 1)), Math.max(MIN_WRAP_WIDTH, maxWidth - indent));
@@ -81,7 +71,6 @@ public final class TextTable {
         return out.toString();
     }
 
-    /** Wraps text at spaces, or mid-word if there are none. */
     private static List<String> wrap(String text, int width) {
         List<String> lines = new ArrayList<>();
         String remaining = text;

@@ -16,7 +16,6 @@ public final class TimeFormat {
 
     private TimeFormat() {}
 
-    /** Converts a duration such as {@code 90s}, {@code 15m}, {@code 1h} or {@code 7d}. */
     public static final class DurationConverter implements ITypeConverter<Duration> {
         @Override
         public Duration convert(String text) {
@@ -28,11 +27,7 @@ public final class TimeFormat {
         }
     }
 
-    /**
-     * Parses a duration that consists of a number and a unit.
-     *
-     * @throws IllegalArgumentException if the text is not a duration such as {@code 90s} or {@code 7d}
-     */
+    /** Parses a duration such as {@code 90s}, {@code 15m}, {@code 1h} or {@code 7d}. */
     public static Duration parseDuration(String text) {
         Matcher matcher = DURATION_PATTERN.matcher(text);
         if (!matcher.matches()) {
@@ -54,7 +49,6 @@ public final class TimeFormat {
                 : seconds % 3_600 == 0 ? seconds / 3_600 + "h" : seconds % 60 == 0 ? seconds / 60 + "m" : seconds + "s";
     }
 
-    /** Converts an ISO 8601 timestamp with a UTC offset. */
     public static final class InstantConverter implements ITypeConverter<Instant> {
         @Override
         public Instant convert(String text) {
@@ -86,9 +80,7 @@ public final class TimeFormat {
         return number == 0 ? "" : " " + number + unit;
     }
 
-    /**
-     * Formats a timestamp relative to now, such as {@code 5m ago} or {@code in 2h}. Returns a dash if it is null.
-     */
+    /** Formats a timestamp relative to now, such as {@code 5m ago} or {@code in 2h}. Returns a dash for null. */
     public static String formatRelative(@Nullable Instant instant, Instant now) {
         if (instant == null) {
             return "-";

@@ -18,13 +18,10 @@ import tools.jackson.databind.node.ObjectNode;
 public final class WatchOption {
     private static final long POLL_INTERVAL_MILLIS = 2_000;
 
-    /**
-     * The number of consecutive failed requests after which {@code --watch} gives up. Each takes 6 s plus an increasing
-     * backoff.
-     */
+    /** The number of failed requests in a row after which {@code --watch} gives up. */
     private static final int MAX_CONSECUTIVE_FAILURES = 10;
 
-    /** Fields that change constantly and are ignored when responses are compared. */
+    /** The JSON fields, such as traffic counters, whose changes do not make {@code --watch} print again. */
     private static final List<String> VOLATILE_FIELDS = List.of("lastSeen", "traffic", "raft", "cause");
 
     /** The escape sequence that clears the screen and moves the cursor to the top left (ECMA-48). */
@@ -36,16 +33,14 @@ public final class WatchOption {
                     + " on a terminal; with -o json, prints one line per change.")
     private boolean watch;
 
-    /** A request to the manager API that can be repeated. */
     public interface Query<T> {
         Response<T> fetch() throws IOException;
     }
 
-    /** @param table renders a response as human-readable text */
-    public <T> int show(OutputPrinter printer, Query<T> query, Function<T, String> table) throws IOException {
+    public <T> void show(OutputPrinter printer, Query<T> query, Function<T, String> table) throws IOException {
         if (!watch) {
             printer.print(query.fetch(), table);
-            return 0;
+            return;
         }
         boolean inPlace = Terminal.isStdoutTty() && printer.isTable();
         String lastFingerprint = null;
@@ -69,7 +64,6 @@ public final class WatchOption {
             }
             pause(failures);
         }
-        return 0;
     }
 
     private static void print(PrintWriter out, String text) throws IOException {
@@ -86,7 +80,7 @@ public final class WatchOption {
                 : printer.render(response.json(), () -> table.apply(response.value()));
     }
 
-    /** Returns a string that is equal for two responses if they differ only in volatile fields. */
+    /** Serializes a response without constantly changing fields, such as traffic counters, for change detection. */
     public static String fingerprint(JsonNode response) {
         JsonNode copy = response.deepCopy();
         if (copy instanceof ObjectNode object) {

@@ -25,12 +25,7 @@ public final class YamlCodec {
 
     private YamlCodec() {}
 
-    /**
-     * Reads a mapping from a YAML or JSON file.
-     *
-     * @param exampleKey a typical key, used in the error message if the file is not a mapping
-     * @throws IllegalArgumentException if the file is not a valid mapping; the message gives the location
-     */
+    /** Reads a mapping from a YAML or JSON file. Errors give their location, and may suggest {@code exampleKey}. */
     public static ObjectNode read(Path file, long maxBytes, String exampleKey) throws IOException {
         if (Files.size(file) > maxBytes) {
             throw new IllegalArgumentException(file + " is larger than " + (maxBytes >> 10) + " KiB");
@@ -51,11 +46,7 @@ public final class YamlCodec {
         }
     }
 
-    /**
-     * Converts a parsed YAML tree to the given type.
-     *
-     * @throws IllegalArgumentException if the tree does not match the type; the message gives the location
-     */
+    /** Converts a parsed YAML tree to the given type. If it does not match, the exception gives the location. */
     public static <T> T convert(JsonNode tree, Class<T> type, Path file) {
         try {
             return Json.mapper().treeToValue(tree, type);
@@ -126,10 +117,6 @@ public final class YamlCodec {
     private static String quoteIfNeeded(String text) {
         boolean plain =
                 PLAIN_SCALAR.matcher(text).matches() && !RESERVED.matcher(text).matches();
-        return plain ? text : quote(text);
-    }
-
-    private static String quote(String text) {
-        return StringNode.valueOf(text).toString();
+        return plain ? text : StringNode.valueOf(text).toString();
     }
 }

@@ -31,8 +31,8 @@ public final class AddressPoolOptions {
             names = "--pool",
             paramLabel = "CIDR",
             converter = PrefixConverter.class,
-            description = "IPv4 address pool for nodes. Default: 10.120.0.0/16, or the next"
-                    + " candidate that does not overlap this host's networks.")
+            description = "IPv4 address pool for nodes. Default: 10.120.0.0/16, or another"
+                    + " private /16 if that overlaps this host's networks.")
     private @Nullable Prefix pool;
 
     @Option(
@@ -65,10 +65,7 @@ public final class AddressPoolOptions {
         return pools;
     }
 
-    /**
-     * Generates a unique local prefix: fd, a random 40-bit global ID, and subnet 0. The ID comes from a secure random
-     * source (RFC 4193 section 3.2.1), so the hash of time and host in section 3.2.2 is not needed.
-     */
+    /** Generates a random IPv6 unique local /64 prefix (RFC 4193 section 3.2.1). */
     private static Prefix randomUniqueLocal() {
         byte[] globalId = new byte[5];
         new SecureRandom().nextBytes(globalId);

@@ -10,9 +10,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/**
- * Options that select a cluster and a credential, and the API client that uses them. Any manager may serve a request.
- */
+/** Options that select a cluster and a credential, and the API client that uses them. */
 public final class ApiClientOptions {
     private static final String DEFAULT_DATA_DIR = "/var/lib/fabric";
 
@@ -38,7 +36,7 @@ public final class ApiClientOptions {
                     "Data directory of a manager on this host (env FABRIC_DATA). Default: " + DEFAULT_DATA_DIR + ".")
     private @Nullable Path dataDir;
 
-    /** The client of the manager process that hosts this command; null if the command runs in its own process. */
+    /** The manager's own API client if this command was delegated to a manager process; otherwise null. */
     private @Nullable ControlClient sharedClient;
 
     /** Sends all requests through the given client, ignoring this process's environment. */
@@ -46,7 +44,6 @@ public final class ApiClientOptions {
         sharedClient = client;
     }
 
-    /** Returns a client for the selected cluster and credential. */
     public FabricClient api() throws IOException {
         return connect().withStaleListener(this::warnStale);
     }
@@ -82,7 +79,6 @@ public final class ApiClientOptions {
         return System.getenv("FABRIC_DATA") == null ? contexts.currentFile().orElse(null) : null;
     }
 
-    /** Returns whether {@code --context} was specified. */
     public boolean hasExplicitContext() {
         return context != null;
     }
@@ -91,7 +87,6 @@ public final class ApiClientOptions {
         return resolveDataDir(dataDir);
     }
 
-    /** Returns the given data directory, or the default if it is null. */
     public static Path resolveDataDir(@Nullable Path explicit) {
         if (explicit != null) {
             return explicit;
@@ -100,7 +95,7 @@ public final class ApiClientOptions {
         return Path.of(fromEnvironment == null ? DEFAULT_DATA_DIR : fromEnvironment);
     }
 
-    /** Warns about a stale response on standard error, so that standard output stays parseable. */
+    /** Warns once, on standard error, that a response was not confirmed by a quorum and may be out of date. */
     private void warnStale() {
         if (spec != null && !warned) {
             warned = true;

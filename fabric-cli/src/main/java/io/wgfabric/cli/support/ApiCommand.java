@@ -1,6 +1,7 @@
 package io.wgfabric.cli.support;
 
 import io.wgfabric.cli.output.OutputPrinter;
+import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 
@@ -11,4 +12,14 @@ public abstract class ApiCommand implements Callable<Integer> {
 
     @Mixin
     public final OutputPrinter printer = new OutputPrinter();
+
+    protected int exitStatus;
+
+    protected abstract void run() throws IOException;
+
+    @Override
+    public final Integer call() throws IOException {
+        run();
+        return exitStatus;
+    }
 }

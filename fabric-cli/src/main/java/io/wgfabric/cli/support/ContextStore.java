@@ -24,11 +24,6 @@ public final class ContextStore {
     private final Path directory;
     private final Path currentNameFile;
 
-    /**
-     * Creates a store in the given configuration directory.
-     *
-     * @param home the configuration directory, which need not exist yet
-     */
     ContextStore(Path home) {
         directory = home.resolve("contexts");
         currentNameFile = home.resolve("current-context");
@@ -62,7 +57,6 @@ public final class ContextStore {
         }
     }
 
-    /** Returns the name of the current context, if one is set. */
     public Optional<String> current() throws IOException {
         try {
             return Optional.of(
@@ -72,11 +66,6 @@ public final class ContextStore {
         }
     }
 
-    /**
-     * Returns the credential file of the current context, if one is set.
-     *
-     * @throws IOException if the file is missing
-     */
     Optional<Path> currentFile() throws IOException {
         Optional<String> name = current();
         return name.isEmpty() ? Optional.empty() : Optional.of(require(name.get()));
@@ -89,11 +78,7 @@ public final class ContextStore {
         return isContext ? path(pathOrName) : file;
     }
 
-    /**
-     * Saves a copy of an operator credential file. It becomes the current context if none is set.
-     *
-     * @throws IOException if the file is invalid or the name is in use
-     */
+    /** Saves a copy of an operator credential file under a new name, and selects it if no context is selected. */
     public void add(String name, Path file) throws IOException {
         Path target = path(validateName(name));
         if (Files.exists(target)) {
@@ -108,11 +93,7 @@ public final class ContextStore {
         }
     }
 
-    /**
-     * Returns the file in which to save a user's sign-in, which may replace an earlier sign-in.
-     *
-     * @throws IOException if the context holds an operator credential
-     */
+    /** Returns the file for a user's OpenID Connect sign-in. Fails if the context holds an operator credential. */
     public Path userCredentialFile(String name) throws IOException {
         Path target = path(validateName(name));
         if (Files.exists(target) && OperatorFile.read(target).signIn() == null) {
@@ -150,7 +131,7 @@ public final class ContextStore {
     private static String validateName(String name) {
         if (!name.matches(NAME_PATTERN)) {
             throw new IllegalArgumentException(
-                    "context name must be 1 to 64 characters from a-z" + " 0-9 . _ - and start with a letter or digit");
+                    "context name must be 1 to 64 characters from a-z 0-9 . _ - and start with a letter or digit");
         }
         return name;
     }

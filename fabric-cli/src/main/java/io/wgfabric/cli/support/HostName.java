@@ -9,10 +9,7 @@ import java.util.Locale;
 
 /** Derives a node name from the hostname. */
 public final class HostName {
-    /**
-     * The file from which the hostname is read on Linux. Java's own lookup must resolve the hostname, which may fail on
-     * a new host.
-     */
+    /** The source of the hostname on Linux. Java's own lookup needs name resolution, which may fail on a new host. */
     private static final Path HOSTNAME_FILE = Path.of("/proc/sys/kernel/hostname");
 
     private HostName() {}

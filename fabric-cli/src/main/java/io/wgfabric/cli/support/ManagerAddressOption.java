@@ -32,7 +32,6 @@ public final class ManagerAddressOption {
                         .toList();
     }
 
-    /** Returns the addresses as {@code HOST:PORT} strings. */
     public List<String> addressStrings() {
         return addresses().stream().map(HostPort::toString).toList();
     }

@@ -4,7 +4,7 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Marks a parameter for shell completion with node names. It yields a placeholder, because picocli supports only static
+ * Enables shell completion of node names for a parameter. It yields a placeholder, because picocli supports only static
  * candidates.
  */
 public final class NodeNameCompleter implements Iterable<String> {

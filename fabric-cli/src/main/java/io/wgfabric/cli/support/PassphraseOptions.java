@@ -16,18 +16,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * Reads the passphrase of a manager's key file from a file, the environment or a terminal prompt. It is never taken
- * from an argument.
- */
+/** Reads the passphrase of a manager's key file from a file, the environment or a prompt, never from an argument. */
 public final class PassphraseOptions implements PassphraseProvider {
     private static final String ENV_VARIABLE = "FABRIC_PASSPHRASE";
 
     @Option(
             names = "--passphrase-file",
             paramLabel = "FILE",
-            description = "File whose first line is the passphrase of the sealing key. Default: the value of "
-                    + ENV_VARIABLE + ", or else a prompt if the key is locked.")
+            description = "File whose first line is the passphrase that unlocks sealing.key. Default: the value of "
+                    + ENV_VARIABLE + ", or else a prompt if the key has a passphrase.")
     private @Nullable Path file;
 
     @Override
@@ -84,7 +81,6 @@ public final class PassphraseOptions implements PassphraseProvider {
         return bytes;
     }
 
-    /** Returns whether the console is a terminal. Since Java 22, a console can exist without one. */
     private static boolean isTerminal(Console console) {
         try {
             return Boolean.TRUE.equals(Console.class.getMethod("isTerminal").invoke(console));

@@ -80,10 +80,10 @@ class DoctorTest extends ClusterTestBase {
 
         List<String> failures = failures(diagnose("m1"));
 
-        String skew = "clock this host's clock is (59|60) min behind 127.0.0.1:[0-9]+: sync both with NTP.*";
+        String skew = "clock this host's clock is (59|60) min behind 127.0.0.1:[0-9]+: sync both clocks with NTP.*";
         String invalid = "manager the certificate of 127.0.0.1:[0-9]+ is expired or not"
-                + " yet valid according to the local clock: correct the clock";
-        for (String pattern : List.of(skew, invalid, "certificate not valid before .*")) {
+                + " yet valid according to the local clock: fix the wrong clock";
+        for (String pattern : List.of(skew, invalid, "certificate .* is not valid before .*")) {
             assertTrue(failures.stream().anyMatch(line -> line.matches(pattern)), pattern + " not in " + failures);
         }
     }
@@ -118,6 +118,8 @@ class DoctorTest extends ClusterTestBase {
     void reportsCorruptDataDirectory() throws Exception {
         Files.writeString(Files.createDirectories(root.resolve("m1")).resolve("settings.json"), "{");
 
-        assertTrue(failures(diagnose("m1")).get(0).startsWith("data cannot read " + root.resolve("m1") + ": "));
+        assertTrue(failures(diagnose("m1"))
+                .get(0)
+                .startsWith("data cannot read the data directory " + root.resolve("m1") + ": "));
     }
 }

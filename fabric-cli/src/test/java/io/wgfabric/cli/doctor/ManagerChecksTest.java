@@ -42,13 +42,13 @@ class ManagerChecksTest {
         Finding smallSkew = ManagerChecks.checkClock(reportWithSkew(Duration.ofSeconds(30)));
         assertSeverity(Severity.WARNING, smallSkew);
         assertEquals(
-                "this host's clock is 30 s behind m1: sync both with NTP before"
+                "this host's clock is 30 s behind m1: sync both clocks with NTP before"
                         + " the skew reaches 5 minutes and certificates are rejected",
                 smallSkew.summary());
         Finding largeSkew = ManagerChecks.checkClock(reportWithSkew(Duration.ofMinutes(-5)));
         assertSeverity(Severity.FAILED, largeSkew);
         assertEquals(
-                "this host's clock is 300 s ahead of m1: sync both with NTP;"
+                "this host's clock is 300 s ahead of m1: sync both clocks with NTP;"
                         + " certificates are rejected at a skew of 5 minutes or more",
                 largeSkew.summary());
     }
@@ -98,7 +98,7 @@ class ManagerChecksTest {
                 ManagerChecks.checkVersions(
                         List.of(reportWithVersion("m1", "0.1.0"), reportWithVersion("m2", "0.1.0"))));
         assertEquals(
-                "the managers run different versions: m2 on 0.1.0; m1, m3 on 0.2.0: finish the upgrade",
+                "the managers run different versions: m2 on 0.1.0; m1, m3 on 0.2.0: finish upgrading the managers",
                 ManagerChecks.checkVersions(List.of(
                                 reportWithVersion("m1", "0.2.0"),
                                 reportWithVersion("m2", "0.1.0"),

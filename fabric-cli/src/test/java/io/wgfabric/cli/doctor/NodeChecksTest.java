@@ -40,7 +40,7 @@ class NodeChecksTest {
                         + " check the node's log for errors, or start the node: " + START_COMMAND,
                 overdue.summary());
         assertEquals(
-                "expired at 2026-03-08T00:00:00Z: start the node to renew it: " + START_COMMAND,
+                "this node's certificate expired at 2026-03-08T00:00:00Z: start the node to renew it: " + START_COMMAND,
                 assertFailed(checkCertificateAtAge(Duration.ofDays(8))));
     }
 
@@ -52,16 +52,16 @@ class NodeChecksTest {
     @Test
     void attributesNotYetValidCertificateToClockSkew() {
         assertEquals(
-                "not valid before 2026-03-01T00:00:00Z: sync this host's clock with NTP",
+                "this node's certificate is not valid before 2026-03-01T00:00:00Z: sync this host's clock with NTP",
                 assertFailed(checkCertificateAtAge(Duration.ofHours(-1))));
         Instant before = NOT_BEFORE.minusSeconds(3600);
         assertEquals(
-                "not valid before 2026-03-01T00:00:00Z because the issuer's"
+                "this node's certificate is not valid before 2026-03-01T00:00:00Z because the issuer's"
                         + " clock was ahead: start the node to renew it: " + START_COMMAND,
                 assertFailed(NodeChecks.checkCertificate(
                         NOT_BEFORE, NOT_AFTER, before, Duration.ofSeconds(1), START_COMMAND)));
         assertEquals(
-                "not valid before 2026-03-01T00:00:00Z: compare the local clock"
+                "this node's certificate is not valid before 2026-03-01T00:00:00Z: compare the local clock"
                         + " with the managers' clocks and sync the wrong one with NTP",
                 assertFailed(NodeChecks.checkCertificate(NOT_BEFORE, NOT_AFTER, before, null, START_COMMAND)));
     }

@@ -3,9 +3,7 @@ package io.wgfabric.simulation.history;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A reference linearizability checker that tries every order. It is slow but simple enough to serve as a test oracle.
- */
+/** A linearizability checker that tries every order. It is slow but simple enough to serve as a test oracle. */
 final class BruteForceChecker {
     private BruteForceChecker() {}
 

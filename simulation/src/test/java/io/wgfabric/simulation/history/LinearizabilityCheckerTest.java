@@ -38,7 +38,12 @@ final class LinearizabilityCheckerTest {
     @SafeVarargs
     @SuppressWarnings("varargs")
     private static LinearizabilityResult<Request, Response> check(Operation<Request, Response>... history) {
-        return LinearizabilityChecker.check(new CasRegisterModel(), List.of(history), BUDGET);
+        return check(List.of(history), BUDGET);
+    }
+
+    private static LinearizabilityResult<Request, Response> check(
+            List<Operation<Request, Response>> history, long budget) {
+        return LinearizabilityChecker.check(new CasRegisterModel(), history, budget);
     }
 
     @SafeVarargs
@@ -167,8 +172,7 @@ final class LinearizabilityCheckerTest {
     void returnedLinearizationSatisfiesModel() {
         Random random = new Random(5);
         for (int round = 0; round < 200; round++) {
-            LinearizabilityResult<Request, Response> result = LinearizabilityChecker.check(
-                    new CasRegisterModel(), RegisterHistoryGenerator.generate(random, 4, 30), BUDGET);
+            var result = check(RegisterHistoryGenerator.generate(random, 4, 30), BUDGET);
             List<Operation<Request, Response>> order =
                     ((LinearizabilityResult.Linearizable<Request, Response>) result).order();
             CasRegisterModel model = new CasRegisterModel();
@@ -187,17 +191,13 @@ final class LinearizabilityCheckerTest {
             history.add(write("w" + i, 0, 1_000, i));
         }
         history.add(read("r", 1_001, 1_002, 99));
-        assertInstanceOf(
-                LinearizabilityResult.Inconclusive.class,
-                LinearizabilityChecker.check(new CasRegisterModel(), history, 10_000));
+        assertInstanceOf(LinearizabilityResult.Inconclusive.class, check(history, 10_000));
     }
 
     @Test
     void checksLongLowConcurrencyHistoryWithinBudget() {
         List<Operation<Request, Response>> history = RegisterHistoryGenerator.generate(new Random(1), 6, 20_000);
-        assertInstanceOf(
-                LinearizabilityResult.Linearizable.class,
-                LinearizabilityChecker.check(new CasRegisterModel(), history, 10_000_000));
+        assertInstanceOf(LinearizabilityResult.Linearizable.class, check(history, 10_000_000));
     }
 
     @Test
@@ -232,7 +232,6 @@ final class LinearizabilityCheckerTest {
         assertThrows(IllegalArgumentException.class, () -> new Operation<>("a", 5, 6, "in", null));
     }
 
-    /** Compares the checker with a brute-force search on small valid and invalid histories. */
     @Test
     void agreesWithBruteForceChecker() {
         Random random = new Random(20_261_123);
@@ -243,33 +242,22 @@ final class LinearizabilityCheckerTest {
                 history = RegisterHistoryGenerator.mutate(random, history);
             }
             boolean linearizable = BruteForceChecker.isLinearizable(new CasRegisterModel(), history);
-            LinearizabilityResult<Request, Response> result =
-                    LinearizabilityChecker.check(new CasRegisterModel(), history, BUDGET);
-            assertEquals(
-                    linearizable,
-                    result instanceof LinearizabilityResult.Linearizable,
-                    "round " + round + ": " + history);
+            boolean accepted = check(history, BUDGET) instanceof LinearizabilityResult.Linearizable;
+            assertEquals(linearizable, accepted, "round " + round + ": " + history);
             violations += linearizable ? 0 : 1;
         }
         assertTrue(violations > 300, "too few non-linearizable histories for a meaningful comparison: " + violations);
     }
 
-    /**
-     * Verifies that the checker accepts valid histories and rejects those with one corrupted response. A corrupted
-     * history may pass only if the brute-force checker also accepts it.
-     */
     @Test
     void acceptsValidHistoriesAndRejectsNonEquivalentMutations() {
         Random random = new Random(77);
         int rejected = 0;
         for (int round = 0; round < 500; round++) {
             List<Operation<Request, Response>> history = RegisterHistoryGenerator.generate(random, 4, 9);
-            assertInstanceOf(
-                    LinearizabilityResult.Linearizable.class,
-                    LinearizabilityChecker.check(new CasRegisterModel(), history, BUDGET));
+            assertInstanceOf(LinearizabilityResult.Linearizable.class, check(history, BUDGET));
             List<Operation<Request, Response>> mutated = RegisterHistoryGenerator.mutate(random, history);
-            if (LinearizabilityChecker.check(new CasRegisterModel(), mutated, BUDGET)
-                    instanceof LinearizabilityResult.NotLinearizable) {
+            if (check(mutated, BUDGET) instanceof LinearizabilityResult.NotLinearizable) {
                 rejected++;
             } else {
                 assertTrue(BruteForceChecker.isLinearizable(new CasRegisterModel(), mutated), mutated.toString());

@@ -17,10 +17,7 @@ final class RegisterHistoryGenerator {
 
     private RegisterHistoryGenerator() {}
 
-    /**
-     * Generates a history in which each operation takes effect at a distinct point between its invocation and its
-     * return.
-     */
+    /** Generates a history in which each operation takes effect at a distinct time between invocation and return. */
     static List<Operation<Request, Response>> generate(Random random, int processes, int count) {
         List<Operation<Request, Response>> history = new ArrayList<>();
         long[] idleAt = new long[processes];
@@ -76,7 +73,6 @@ final class RegisterHistoryGenerator {
         return request instanceof CompareAndSet cas && cas.expected() == value ? cas.value() : value;
     }
 
-    /** Returns a copy of the history with one response changed, or an unchanged copy if none can be changed. */
     static List<Operation<Request, Response>> mutate(Random random, List<Operation<Request, Response>> history) {
         List<Operation<Request, Response>> mutated = new ArrayList<>(history);
         List<Integer> mutableIndexes = new ArrayList<>();
@@ -96,10 +92,9 @@ final class RegisterHistoryGenerator {
                                 ? result.value() + 1 + random.nextInt(VALUES)
                                 : 0)
                         % (VALUES + 1));
+        String process = original.process();
         mutated.set(
-                index,
-                Operation.of(
-                        original.process(), original.invoked(), original.returned(), original.input(), newResponse));
+                index, Operation.of(process, original.invoked(), original.returned(), original.input(), newResponse));
         return mutated;
     }
 }

@@ -2,6 +2,10 @@ package io.wgfabric.simulation.history;
 
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import io.wgfabric.simulation.history.AddressLeaseModel.Acquire;
+import io.wgfabric.simulation.history.AddressLeaseModel.CurrentHolder;
+import io.wgfabric.simulation.history.AddressLeaseModel.Rejection;
+import io.wgfabric.simulation.history.AddressLeaseModel.Release;
 import io.wgfabric.simulation.history.JoinTokenModel.Create;
 import io.wgfabric.simulation.history.JoinTokenModel.OtherRejection;
 import io.wgfabric.simulation.history.JoinTokenModel.Read;
@@ -10,6 +14,10 @@ import io.wgfabric.simulation.history.JoinTokenModel.Revoke;
 import io.wgfabric.simulation.history.JoinTokenModel.TokenExhausted;
 import io.wgfabric.simulation.history.JoinTokenModel.TokenRevoked;
 import io.wgfabric.simulation.history.JoinTokenModel.Use;
+import io.wgfabric.simulation.history.LinearizabilityResult.Linearizable;
+import io.wgfabric.simulation.history.LinearizabilityResult.NotLinearizable;
+import io.wgfabric.simulation.history.NodeLifecycleModel.Request;
+import io.wgfabric.simulation.history.NodeLifecycleModel.Response;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -17,215 +25,170 @@ import org.junit.jupiter.api.Test;
 final class SequentialModelsTest {
     private static final long BUDGET = 100_000;
 
-    private static Operation<JoinTokenModel.Request, JoinTokenModel.Response> token(
-            long invoked, long returned, JoinTokenModel.Request request, JoinTokenModel.Response response) {
+    private static final JoinTokenModel.Response OK = new JoinTokenModel.Ok();
+    private static final JoinTokenModel TOKEN = new JoinTokenModel();
+    private static final AddressLeaseModel LEASE = new AddressLeaseModel();
+    private static final NodeLifecycleModel NODE = new NodeLifecycleModel();
+
+    private static <I, O> Operation<I, O> op(long invoked, long returned, I request, O response) {
         return Operation.of("p" + invoked, invoked, returned, request, response);
     }
 
-    private static final JoinTokenModel.Response OK = new JoinTokenModel.Ok();
+    @SafeVarargs
+    @SuppressWarnings("varargs")
+    private static <S, I, O> void assertAccepts(SequentialModel<S, I, O> model, Operation<I, O>... history) {
+        assertInstanceOf(Linearizable.class, LinearizabilityChecker.check(model, List.of(history), BUDGET));
+    }
 
     @SafeVarargs
     @SuppressWarnings("varargs")
-    private static void token(
-            boolean linearizable, Operation<JoinTokenModel.Request, JoinTokenModel.Response>... history) {
-        assertResult(linearizable, LinearizabilityChecker.check(new JoinTokenModel(), List.of(history), BUDGET));
-    }
-
-    private static void assertResult(boolean linearizable, LinearizabilityResult<?, ?> result) {
-        Class<?> expectedType =
-                linearizable ? LinearizabilityResult.Linearizable.class : LinearizabilityResult.NotLinearizable.class;
-        assertInstanceOf(expectedType, result);
+    private static <S, I, O> void assertRejects(SequentialModel<S, I, O> model, Operation<I, O>... history) {
+        assertInstanceOf(NotLinearizable.class, LinearizabilityChecker.check(model, List.of(history), BUDGET));
     }
 
     @Test
     void tokenAllowsJoinsUpToUseLimit() {
-        token(
-                true,
-                token(0, 1, new Create(2), OK),
-                token(2, 20, new Use("a"), OK),
-                token(2, 20, new Use("b"), new TokenExhausted()),
-                token(2, 20, new Use("c"), OK),
-                token(30, 31, new Read(), new ReadResult(2, false)));
+        assertAccepts(
+                TOKEN,
+                op(0, 1, new Create(2), OK),
+                op(2, 20, new Use("a"), OK),
+                op(2, 20, new Use("b"), new TokenExhausted()),
+                op(2, 20, new Use("c"), OK),
+                op(30, 31, new Read(), new ReadResult(2, false)));
     }
 
     @Test
     void rejectsTokenUseBeyondLimit() {
-        token(false, token(0, 1, new Create(1), OK), token(2, 20, new Use("a"), OK), token(2, 20, new Use("b"), OK));
+        assertRejects(TOKEN, op(0, 1, new Create(1), OK), op(2, 20, new Use("a"), OK), op(2, 20, new Use("b"), OK));
     }
 
     @Test
     void retryReturnsOriginalResponseWithoutConsumingUse() {
-        token(
-                true,
-                token(0, 1, new Create(1), OK),
-                token(2, 3, new Use("a"), OK),
-                token(4, 5, new Use("a"), OK),
-                token(6, 7, new Read(), new ReadResult(1, false)));
-        token(
-                false,
-                token(0, 1, new Create(2), OK),
-                token(2, 3, new Use("a"), OK),
-                token(4, 5, new Use("a"), OK),
-                token(6, 7, new Read(), new ReadResult(2, false)));
-        token(
-                false,
-                token(0, 1, new Create(1), OK),
-                token(2, 3, new Use("a"), OK),
-                token(4, 5, new Use("a"), new TokenExhausted()));
+        assertAccepts(
+                TOKEN,
+                op(0, 1, new Create(1), OK),
+                op(2, 3, new Use("a"), OK),
+                op(4, 5, new Use("a"), OK),
+                op(6, 7, new Read(), new ReadResult(1, false)));
+        assertRejects(
+                TOKEN,
+                op(0, 1, new Create(2), OK),
+                op(2, 3, new Use("a"), OK),
+                op(4, 5, new Use("a"), OK),
+                op(6, 7, new Read(), new ReadResult(2, false)));
+        assertRejects(
+                TOKEN,
+                op(0, 1, new Create(1), OK),
+                op(2, 3, new Use("a"), OK),
+                op(4, 5, new Use("a"), new TokenExhausted()));
     }
 
     @Test
     void rejectsExhaustedResponseWhileUsesRemain() {
-        token(false, token(0, 1, new Create(1), OK), token(2, 3, new Use("a"), new TokenExhausted()));
+        assertRejects(TOKEN, op(0, 1, new Create(1), OK), op(2, 3, new Use("a"), new TokenExhausted()));
     }
 
     @Test
     void revokedTokenAllowsNoJoins() {
-        token(
-                true,
-                token(0, 1, new Create(5), OK),
-                token(2, 10, new Revoke(), OK),
-                token(2, 10, new Use("a"), OK),
-                token(11, 12, new Use("b"), new TokenRevoked()));
-        token(false, token(0, 1, new Create(5), OK), token(2, 3, new Revoke(), OK), token(4, 5, new Use("a"), OK));
+        assertAccepts(
+                TOKEN,
+                op(0, 1, new Create(5), OK),
+                op(2, 10, new Revoke(), OK),
+                op(2, 10, new Use("a"), OK),
+                op(11, 12, new Use("b"), new TokenRevoked()));
+        assertRejects(TOKEN, op(0, 1, new Create(5), OK), op(2, 3, new Revoke(), OK), op(4, 5, new Use("a"), OK));
     }
 
     @Test
     void unrelatedRejectionRequiresValidTokenAndConsumesNoUse() {
-        token(
-                true,
-                token(0, 1, new Create(1), OK),
-                token(2, 3, new Use("a"), new OtherRejection()),
-                token(4, 5, new Use("b"), OK));
-        token(
-                false,
-                token(0, 1, new Create(1), OK),
-                token(2, 3, new Use("b"), OK),
-                token(4, 5, new Use("a"), new OtherRejection()));
+        assertAccepts(
+                TOKEN,
+                op(0, 1, new Create(1), OK),
+                op(2, 3, new Use("a"), new OtherRejection()),
+                op(4, 5, new Use("b"), OK));
+        assertRejects(
+                TOKEN,
+                op(0, 1, new Create(1), OK),
+                op(2, 3, new Use("b"), OK),
+                op(4, 5, new Use("a"), new OtherRejection()));
     }
 
     @Test
     void indeterminateTokenUseCountsAtMostOnce() {
         Operation<JoinTokenModel.Request, JoinTokenModel.Response> timedOutUse =
                 Operation.indeterminate("p", 2, new Use("a"));
-        token(true, token(0, 1, new Create(2), OK), timedOutUse, token(4, 5, new Read(), new ReadResult(0, false)));
-        token(true, token(0, 1, new Create(2), OK), timedOutUse, token(4, 5, new Read(), new ReadResult(1, false)));
-        token(false, token(0, 1, new Create(2), OK), timedOutUse, token(4, 5, new Read(), new ReadResult(2, false)));
+        assertAccepts(TOKEN, op(0, 1, new Create(2), OK), timedOutUse, op(4, 5, new Read(), new ReadResult(0, false)));
+        assertAccepts(TOKEN, op(0, 1, new Create(2), OK), timedOutUse, op(4, 5, new Read(), new ReadResult(1, false)));
+        assertRejects(TOKEN, op(0, 1, new Create(2), OK), timedOutUse, op(4, 5, new Read(), new ReadResult(2, false)));
     }
 
     @Test
     void rejectsDecreasingUseCount() {
-        token(
-                false,
-                token(0, 1, new Create(2), OK),
-                token(2, 20, new Use("a"), OK),
-                token(3, 4, new Read(), new ReadResult(1, false)),
-                token(5, 6, new Read(), new ReadResult(0, false)));
-    }
-
-    @SafeVarargs
-    @SuppressWarnings("varargs")
-    private static void lease(
-            boolean linearizable, Operation<AddressLeaseModel.Request, AddressLeaseModel.Response>... history) {
-        assertResult(linearizable, LinearizabilityChecker.check(new AddressLeaseModel(), List.of(history), BUDGET));
-    }
-
-    private static Operation<AddressLeaseModel.Request, AddressLeaseModel.Response> lease(
-            long invoked, long returned, AddressLeaseModel.Request request, AddressLeaseModel.Response response) {
-        return Operation.of("p" + invoked, invoked, returned, request, response);
+        assertRejects(
+                TOKEN,
+                op(0, 1, new Create(2), OK),
+                op(2, 20, new Use("a"), OK),
+                op(3, 4, new Read(), new ReadResult(1, false)),
+                op(5, 6, new Read(), new ReadResult(0, false)));
     }
 
     @Test
     void addressHasAtMostOneHolder() {
-        lease(
-                true,
-                lease(0, 10, new AddressLeaseModel.Acquire("a"), new AddressLeaseModel.Ok()),
-                lease(0, 10, new AddressLeaseModel.Acquire("b"), new AddressLeaseModel.Rejection()),
-                lease(11, 12, new AddressLeaseModel.Read(), new AddressLeaseModel.CurrentHolder("a")));
-        lease(
-                false,
-                lease(0, 10, new AddressLeaseModel.Acquire("a"), new AddressLeaseModel.Ok()),
-                lease(0, 10, new AddressLeaseModel.Acquire("b"), new AddressLeaseModel.Ok()));
+        assertAccepts(
+                LEASE,
+                op(0, 10, new Acquire("a"), new AddressLeaseModel.Ok()),
+                op(0, 10, new Acquire("b"), new Rejection()),
+                op(11, 12, new AddressLeaseModel.Read(), new CurrentHolder("a")));
+        assertRejects(
+                LEASE,
+                op(0, 10, new Acquire("a"), new AddressLeaseModel.Ok()),
+                op(0, 10, new Acquire("b"), new AddressLeaseModel.Ok()));
     }
 
     @Test
     void releasedAddressEntersCooldown() {
-        lease(
-                true,
-                lease(0, 1, new AddressLeaseModel.Acquire("a"), new AddressLeaseModel.Ok()),
-                lease(2, 3, new AddressLeaseModel.Release("a"), new AddressLeaseModel.Ok()),
-                lease(4, 5, new AddressLeaseModel.Acquire("b"), new AddressLeaseModel.Rejection()),
-                lease(6, 7, new AddressLeaseModel.Read(), new AddressLeaseModel.CurrentHolder(null)));
-        lease(
-                false,
-                lease(0, 1, new AddressLeaseModel.Acquire("a"), new AddressLeaseModel.Ok()),
-                lease(2, 3, new AddressLeaseModel.Release("a"), new AddressLeaseModel.Ok()),
-                lease(4, 5, new AddressLeaseModel.Acquire("b"), new AddressLeaseModel.Ok()));
+        assertAccepts(
+                LEASE,
+                op(0, 1, new Acquire("a"), new AddressLeaseModel.Ok()),
+                op(2, 3, new Release("a"), new AddressLeaseModel.Ok()),
+                op(4, 5, new Acquire("b"), new Rejection()),
+                op(6, 7, new AddressLeaseModel.Read(), new CurrentHolder(null)));
+        assertRejects(
+                LEASE,
+                op(0, 1, new Acquire("a"), new AddressLeaseModel.Ok()),
+                op(2, 3, new Release("a"), new AddressLeaseModel.Ok()),
+                op(4, 5, new Acquire("b"), new AddressLeaseModel.Ok()));
     }
 
     @Test
     void acquiringFreeAddressMustSucceed() {
-        lease(false, lease(0, 1, new AddressLeaseModel.Acquire("a"), new AddressLeaseModel.Rejection()));
-    }
-
-    @SafeVarargs
-    @SuppressWarnings("varargs")
-    private static void node(
-            boolean linearizable, Operation<NodeLifecycleModel.Request, NodeLifecycleModel.Response>... history) {
-        assertResult(linearizable, LinearizabilityChecker.check(new NodeLifecycleModel(), List.of(history), BUDGET));
-    }
-
-    private static Operation<NodeLifecycleModel.Request, NodeLifecycleModel.Response> node(
-            long invoked, long returned, NodeLifecycleModel.Request request, NodeLifecycleModel.Response response) {
-        return Operation.of("p" + invoked, invoked, returned, request, response);
+        assertRejects(LEASE, op(0, 1, new Acquire("a"), new Rejection()));
     }
 
     @Test
     void nodeRemovalIsPermanent() {
-        Operation<NodeLifecycleModel.Request, NodeLifecycleModel.Response> join =
-                node(0, 1, NodeLifecycleModel.Request.JOIN, NodeLifecycleModel.Response.OK);
-        Operation<NodeLifecycleModel.Request, NodeLifecycleModel.Response> remove =
-                node(2, 10, NodeLifecycleModel.Request.REMOVE, NodeLifecycleModel.Response.OK);
-        node(true, join, remove, node(3, 4, NodeLifecycleModel.Request.QUARANTINE, NodeLifecycleModel.Response.OK));
-        node(
-                true,
-                join,
-                remove,
-                node(11, 12, NodeLifecycleModel.Request.RELEASE, NodeLifecycleModel.Response.NOT_FOUND));
-        node(
-                false,
-                join,
-                remove,
-                node(11, 12, NodeLifecycleModel.Request.READ, NodeLifecycleModel.Response.READ_ACTIVE));
-        node(false, join, remove, node(11, 12, NodeLifecycleModel.Request.REMOVE, NodeLifecycleModel.Response.OK));
+        Operation<Request, Response> join = op(0, 1, Request.JOIN, Response.OK);
+        Operation<Request, Response> remove = op(2, 10, Request.REMOVE, Response.OK);
+        assertAccepts(NODE, join, remove, op(3, 4, Request.QUARANTINE, Response.OK));
+        assertAccepts(NODE, join, remove, op(11, 12, Request.RELEASE, Response.NOT_FOUND));
+        assertRejects(NODE, join, remove, op(11, 12, Request.READ, Response.READ_ACTIVE));
+        assertRejects(NODE, join, remove, op(11, 12, Request.REMOVE, Response.OK));
     }
 
     @Test
     void concurrentQuarantinesCannotBothSucceed() {
-        node(
-                false,
-                node(0, 1, NodeLifecycleModel.Request.JOIN, NodeLifecycleModel.Response.OK),
-                node(2, 9, NodeLifecycleModel.Request.QUARANTINE, NodeLifecycleModel.Response.OK),
-                node(2, 9, NodeLifecycleModel.Request.QUARANTINE, NodeLifecycleModel.Response.OK));
+        assertRejects(
+                NODE,
+                op(0, 1, Request.JOIN, Response.OK),
+                op(2, 9, Request.QUARANTINE, Response.OK),
+                op(2, 9, Request.QUARANTINE, Response.OK));
     }
 
     @Test
     void sameRequestIdYieldsSameResponse() {
         SequentialModel<String, String, String> model = new IdempotencyModel();
-        assertResult(
-                true,
-                LinearizabilityChecker.check(
-                        model,
-                        List.of(
-                                Operation.of("a", 0, 10, "r", "done"),
-                                Operation.of("b", 5, 6, "r", "done"),
-                                Operation.indeterminate("c", 7, "r")),
-                        BUDGET));
-        assertResult(
-                false,
-                LinearizabilityChecker.check(
-                        model,
-                        List.of(Operation.of("a", 0, 10, "r", "done"), Operation.of("b", 5, 6, "r", "refused")),
-                        BUDGET));
+        Operation<String, String> first = Operation.of("a", 0, 10, "r", "done");
+        assertAccepts(model, first, Operation.of("b", 5, 6, "r", "done"), Operation.indeterminate("c", 7, "r"));
+        assertRejects(model, first, Operation.of("b", 5, 6, "r", "refused"));
     }
 }

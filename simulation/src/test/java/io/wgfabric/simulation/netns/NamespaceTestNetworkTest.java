@@ -19,10 +19,11 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the test network with real network namespaces. Requires root. */
+/** Tests the virtual network of Linux network namespaces that end-to-end tests run on. Requires root. */
 @Timeout(60)
 @Tag("host")
 final class NamespaceTestNetworkTest {
@@ -47,18 +48,14 @@ final class NamespaceTestNetworkTest {
             assertEquals(Set.of(UNASSIGNED), one.unreachable(List.of(TWO, UNASSIGNED)));
             assertEquals(Set.of(), two.unreachable(List.of(ONE)));
             assertEquals(List.of(ONE), addressesOf(one, "eth0"));
-            assertEquals(
-                    hostAddresses,
-                    ExternalCommands.runChecked("ip", "addr").out(),
-                    "the real host's addresses must not change");
+            String addressesNow = ExternalCommands.runChecked("ip", "addr").out();
+            assertEquals(hostAddresses, addressesNow, "the real host's addresses must not change");
 
             sleeper = one.spawnPiped(List.of("sleep", "1000"));
             removedHost = one;
         }
-        assertThrows(
-                TestClusterException.class,
-                () -> removedHost.run("true"),
-                "commands must fail after the network is closed");
+        Executable command = () -> removedHost.run("true");
+        assertThrows(TestClusterException.class, command, "commands must fail after the network is closed");
         assertFalse(sleeper.isAlive());
         assertFalse(Files.exists(directory));
         assertTrue(NetworkNamespaces.list().stream().noneMatch(name -> name.startsWith(id)));

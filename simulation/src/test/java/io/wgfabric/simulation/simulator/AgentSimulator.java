@@ -13,19 +13,17 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates agents that receive netmap updates from the managers. Like {@code NetmapPublisher}, a manager signs a new
- * netmap when its content changes. Like {@code NetmapStream}, it places the netmap in each stream's single slot. A keyed
- * hash replaces the EdDSA signature, which would dominate the run time and guards against attacks that are not
- * simulated.
+ * Simulates agents that receive their network configuration (netmap) from the managers. It mirrors {@code
+ * NetmapPublisher} and {@code NetmapStream}, but a keyed hash replaces the slow EdDSA signature.
  */
 final class AgentSimulator {
     private static final int MAX_AGENTS = 3;
 
     private final FabricWorkload workload;
     private final List<SimulatedAgent> agents = new ArrayList<>();
-    /** The last netmap that each manager has published since it started. */
+    /** The network configuration that each manager last published since it started. */
     private final Map<String, Netmap> published = new HashMap<>();
-    /** The expected netmap for each revision. */
+
     private final Map<Long, Netmap> expectedNetmaps = new HashMap<>();
 
     AgentSimulator(FabricWorkload workload) {
@@ -33,30 +31,21 @@ final class AgentSimulator {
     }
 
     void add(NodeId node) {
-        for (SimulatedAgent agent : agents) {
-            if (agent.node().equals(node)) {
-                return;
-            }
-        }
-        if (agents.size() < MAX_AGENTS) {
+        if (agents.size() < MAX_AGENTS
+                && agents.stream().noneMatch(agent -> agent.node().equals(node))) {
             agents.add(new SimulatedAgent(node));
         }
     }
 
-    /**
-     * Returns the netmap derived from the committed state at a revision, or null if the cluster was not yet
-     * bootstrapped.
-     */
+    /** Returns the network configuration that the committed state yields at a revision, or null before bootstrap. */
     @Nullable Netmap expectedNetmap(long revision) {
-        return expectedNetmaps.computeIfAbsent(
-                revision, number -> netmap(workload.checker().stateAt(number)));
+        return expectedNetmaps.computeIfAbsent(revision, number -> netmap(workload.checker.stateAt(number)));
     }
 
     private static @Nullable Netmap netmap(FabricState state) {
         return Netmap.of(new StateView(state)).orElse(null);
     }
 
-    /** Runs a random action on one agent. */
     void runRandomAction(SimulatedCluster cluster, SplittableRandom random) {
         if (agents.isEmpty()) {
             return;
@@ -76,7 +65,6 @@ final class AgentSimulator {
         }
     }
 
-    /** Reconnects each agent whose manager is down, and delivers pending updates. */
     void runRound(SimulatedCluster cluster, SplittableRandom random) {
         for (SimulatedAgent agent : List.copyOf(agents)) {
             SimulatedRaftMember manager = cluster.member(agent.manager());
@@ -95,14 +83,14 @@ final class AgentSimulator {
         }
     }
 
-    /** Makes the agent's manager publish the netmap for the state that it has applied. */
+    /** Makes the agent's manager send it the network configuration for that manager's current state. */
     private void publish(SimulatedCluster cluster, SimulatedAgent agent) {
         SimulatedRaftMember member = cluster.member(agent.manager());
         SimulatedProcess process = member == null ? null : member.process();
         if (process == null) {
             return;
         }
-        FabricState state = process.replica().state();
+        FabricState state = process.replica.state();
         Node node = state.nodes().get(agent.node());
         if (state.cluster() != null && (node == null || !node.isActive())) {
             agent.offerEviction(node == null, state.revision());
@@ -121,7 +109,7 @@ final class AgentSimulator {
         }
     }
 
-    /** Discards a crashed manager's published netmap and disconnects its agents. */
+    /** Disconnects a crashed manager's agents and forgets what it has published. */
     void onManagerCrash(String manager) {
         published.remove(manager);
         for (SimulatedAgent agent : agents) {
@@ -134,12 +122,7 @@ final class AgentSimulator {
     boolean areUpToDate() {
         Netmap latest = agents.isEmpty()
                 ? null
-                : expectedNetmap(workload.checker().latestState().revision().number());
-        for (SimulatedAgent agent : agents) {
-            if (latest != null && !agent.isUpToDate(latest)) {
-                return false;
-            }
-        }
-        return true;
+                : expectedNetmap(workload.checker.latestState().revision().number());
+        return latest == null || agents.stream().allMatch(agent -> agent.isUpToDate(latest));
     }
 }

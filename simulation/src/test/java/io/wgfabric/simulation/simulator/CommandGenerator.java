@@ -37,7 +37,6 @@ final class CommandGenerator {
 
     private static final NodeEndpoints ENDPOINTS = new NodeEndpoints(List.of(Address.parse("192.0.2.1")), 51820, 51821);
 
-    /** A generated command and the identity of the caller that submits it. */
     record GeneratedCommand(Actor actor, Command command) {}
 
     private long nodeCount;

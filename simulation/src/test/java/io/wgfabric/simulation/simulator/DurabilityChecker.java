@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the Raft state that a member has acknowledged as durable, and checks that it survives a restart. Compaction
- * does not affect it: entries covered by a snapshot count as present.
+ * Tracks the Raft state that a member has acknowledged as durable, and checks that it survives a restart. Entries
+ * covered by a snapshot count as present.
  */
 final class DurabilityChecker {
     private long term;
@@ -44,7 +44,6 @@ final class DurabilityChecker {
         return lastIndex;
     }
 
-    /** Returns the active configuration, which is the latest one in the log. */
     VoterConfiguration configuration() {
         return configurations.lastEntry().getValue();
     }
@@ -119,11 +118,8 @@ final class DurabilityChecker {
     }
 
     /**
-     * Checks the state recovered from disk against the acknowledged state. Any prefix of the writes of an interrupted
-     * step may be present, each one atomically.
-     *
-     * @param inFlight the effects of the interrupted step, if any
-     * @return the durable state from now on
+     * Checks that the Raft state recovered from disk matches what was acknowledged, and returns the new baseline. Any
+     * prefix of the writes of the interrupted step ({@code inFlight}) may be present.
      */
     DurabilityChecker verifyRestored(String member, PersistentRaftState restored, @Nullable RaftEffects inFlight) {
         DurabilityChecker expected = new DurabilityChecker(this);

@@ -23,7 +23,7 @@ final class FabricReplica implements SimulatedReplica {
         FabricWorkload.DecodedCommand decoded = workload.decode(command);
         FabricStateMachine.ApplyResult result =
                 FabricStateMachine.apply(state, decoded.envelope(), decoded.fingerprint());
-        byte[] response = workload.checker().checkApplied(index, decoded.envelope(), state, result);
+        byte[] response = workload.checker.checkApplied(index, decoded.envelope(), state, result);
         state = result.state();
         raft.checkApplied(member, index, command, digest());
         return response;
@@ -38,7 +38,7 @@ final class FabricReplica implements SimulatedReplica {
     @Override
     public void restore(byte[] snapshot) {
         state = StateCodec.decodeState(snapshot);
-        workload.checker().checkRestored(member, state);
+        workload.checker.checkRestored(member, state);
     }
 
     /** Returns a hash of the state, derived from the audit log hash chains that cover every applied command. */

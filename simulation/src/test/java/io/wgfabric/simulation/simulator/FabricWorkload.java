@@ -33,14 +33,8 @@ import org.jspecify.annotations.Nullable;
 final class FabricWorkload {
     private static final Duration TIMEOUT = Duration.ofMillis(800);
 
-    /**
-     * A command decoded from a Raft log entry, with its fingerprint.
-     *
-     * @param fingerprint the result of {@link StateCodec#fingerprint}
-     */
     record DecodedCommand(CommandEnvelope envelope, Bytes fingerprint) {}
 
-    /** A client request, tracked across retries. */
     private static final class ClientRequest {
         final Actor actor;
         final RequestId id;
@@ -56,9 +50,9 @@ final class FabricWorkload {
         }
     }
 
-    private final StateMachineInvariantChecker checker;
+    final StateMachineInvariantChecker checker;
     private final CommandGenerator generator = new CommandGenerator();
-    private final AgentSimulator agents = new AgentSimulator(this);
+    final AgentSimulator agents = new AgentSimulator(this);
     private final Map<ByteBuffer, DecodedCommand> decodeCache = new HashMap<>();
     private final Map<String, List<ClientRequest>> inFlight = new HashMap<>();
     private final ArrayDeque<ClientRequest> retryQueue = new ArrayDeque<>();
@@ -68,33 +62,20 @@ final class FabricWorkload {
     private long requestCount;
     private long acknowledgedRevision;
 
-    /**
-     * Creates a workload.
-     *
-     * @param trueTime the true simulated time
-     * @param hadSingleVoter whether the cluster has ever had only one voter
-     */
     FabricWorkload(InstantSource trueTime, BooleanSupplier hadSingleVoter) {
         checker = new StateMachineInvariantChecker(trueTime, hadSingleVoter);
         bootstrapRequest =
                 new ClientRequest(CommandGenerator.SYSTEM, new RequestId("founding"), CommandGenerator.bootstrap());
     }
 
-    StateMachineInvariantChecker checker() {
-        return checker;
-    }
-
-    AgentSimulator agents() {
-        return agents;
-    }
-
-    /** Returns whether the state machine uses the time agreed by the managers instead of the proposer's clock. */
+    /**
+     * Returns whether commands are timestamped with the time agreed by the managers instead of the proposer's clock.
+     */
     boolean usesClusterTime() {
         Cluster cluster = checker.latestState().cluster();
         return cluster != null && cluster.level() >= FeatureLevels.CLUSTER_TIME;
     }
 
-    /** Returns the highest revision acknowledged to any client. */
     long acknowledgedRevision() {
         return acknowledgedRevision;
     }
@@ -106,22 +87,20 @@ final class FabricWorkload {
         });
     }
 
-    /** Submits a command to a member. The response is checked after the step. */
     void submit(
-            SimulatedCluster cluster,
             SimulatedProcess process,
-            SimulatedRaftMember member,
+            String member,
             SplittableRandom random,
             ArrayDeque<Runnable> pendingChecks,
             Runnable onAcknowledged) {
         ClientRequest request = nextRequest(random);
         request.attempts++;
-        CommandEnvelope envelope = process.clock().createEnvelope(request.actor, request.id, request.command);
-        inFlight.computeIfAbsent(member.id(), id -> new ArrayList<>()).add(request);
-        CompletableFuture<byte[]> unused = process.requests()
+        CommandEnvelope envelope = process.clock.createEnvelope(request.actor, request.id, request.command);
+        inFlight.computeIfAbsent(member, id -> new ArrayList<>()).add(request);
+        CompletableFuture<byte[]> unused = process.requests
                 .append(StateCodec.encode(envelope), TIMEOUT)
                 .whenComplete((response, failure) -> {
-                    pendingChecks.add(() -> onResponse(member.id(), request, response, failure));
+                    pendingChecks.add(() -> onResponse(member, request, response, failure));
                     if (response != null) {
                         pendingChecks.add(onAcknowledged);
                     }
@@ -150,16 +129,17 @@ final class FabricWorkload {
             return bootstrapRequest;
         }
         if (cluster.level() < FeatureLevels.LATEST) {
-            return new ClientRequest(
-                    CommandGenerator.SYSTEM,
-                    new RequestId("r" + ++requestCount),
-                    new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
+            return newRequest(CommandGenerator.SYSTEM, new InternalCommand.RaiseLevel(FeatureLevels.LATEST));
         }
         if (!completed.isEmpty() && random.nextInt(8) == 0) {
             return completed.get(random.nextInt(completed.size())); // retry as if the response had been lost
         }
         CommandGenerator.GeneratedCommand generated = generator.next(checker.latestState(), random);
-        return new ClientRequest(generated.actor(), new RequestId("r" + ++requestCount), generated.command());
+        return newRequest(generated.actor(), generated.command());
+    }
+
+    private ClientRequest newRequest(Actor actor, Command command) {
+        return new ClientRequest(actor, new RequestId("r" + ++requestCount), command);
     }
 
     private void checkOutcome(ClientRequest request, Outcome outcome) {
@@ -198,7 +178,7 @@ final class FabricWorkload {
         inFlight.put(member, new ArrayList<>());
     }
 
-    /** Checks at the end of the run that no request reported as not applied was in fact applied. */
+    /** Checks that every request for which a client was told "not applied" is indeed absent from the state. */
     void checkFinalState(SimulatedCluster cluster) {
         notApplied.forEach((request, reason) -> {
             if (checker.outcomeOf(request.actor, request.id) != null) {

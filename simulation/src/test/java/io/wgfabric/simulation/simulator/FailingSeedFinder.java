@@ -9,10 +9,9 @@ import java.util.function.Function;
 public final class FailingSeedFinder implements Function<long[], String> {
 
     /**
-     * Returns the first failing seed followed by its violation, or an empty string if all seeds pass.
+     * Returns the first failing seed and its violation, or an empty string if all seeds pass.
      *
-     * @param range the first seed, the number of seeds, and 1 to run the real state machine and agents or 0 for Raft
-     *     alone
+     * @param range the first seed, the number of seeds, and 1 to run the real state machine or 0 for Raft alone
      */
     @Override
     public String apply(long[] range) {

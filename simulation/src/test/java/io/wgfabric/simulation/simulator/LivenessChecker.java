@@ -10,17 +10,11 @@ import java.util.SplittableRandom;
  * dissertation, sections 9.6, 4.2.3 and 6.2).
  */
 final class LivenessChecker {
-    /**
-     * The number of election timeouts within which a command must commit. A leader without a quorum steps down within
-     * two; the rest allows for split votes.
-     */
+    /** Election timeouts allowed for a commit: two for a deposed leader to step down, the rest for split votes. */
     static final int COMMIT_TIMEOUTS = 20;
 
     static final int STABILITY_TIMEOUTS = 12;
-    /**
-     * The maximum number of leader changes allowed after the test command has committed. A member with a higher term
-     * may still force one.
-     */
+    /** Leader changes allowed after a command has committed. A member with a higher term may still force one. */
     static final int MAX_LEADER_CHANGES = 1;
 
     private static final int ROUNDS_BETWEEN_COMMANDS = 8;
@@ -31,11 +25,7 @@ final class LivenessChecker {
     private final FairScheduler scheduler;
     private boolean committed;
 
-    /**
-     * Creates a checker.
-     *
-     * @param connected the members that are up and fully connected
-     */
+    /** @param connected the members that are up and fully connected */
     LivenessChecker(SimulatedCluster cluster, Set<String> connected, SplittableRandom random) {
         this.cluster = cluster;
         this.connected = connected;
@@ -43,15 +33,11 @@ final class LivenessChecker {
         scheduler = new FairScheduler(cluster, random);
     }
 
-    /**
-     * Runs the cluster until a command commits.
-     *
-     * @param checkStability whether to also check leader stability afterwards, which takes longer
-     */
+    /** Runs the cluster until a command commits and then, optionally, checks that the leader stays in place. */
     void check(boolean checkStability) {
         cluster.members().forEach(member -> member.setClockAccurate(true));
         long startMillis = cluster.now();
-        long initialCommitIndex = cluster.raftChecker().commitIndex();
+        long initialCommitIndex = cluster.raftChecker.commitIndex();
         for (int round = 0; !committed; round++) {
             if (cluster.now() - startMillis > COMMIT_TIMEOUTS * electionTimeout()) {
                 fail("no command was committed within " + COMMIT_TIMEOUTS + " election timeouts");
@@ -59,28 +45,28 @@ final class LivenessChecker {
             }
             runRound(round);
         }
-        int elections = cluster.raftChecker().unplannedElections();
+        int elections = cluster.raftChecker.unplannedElections();
         long committedAtMillis = cluster.now();
         for (int round = 0;
                 checkStability && cluster.now() - committedAtMillis < STABILITY_TIMEOUTS * electionTimeout();
                 round++) {
             runRound(round);
         }
-        int leaderChanges = cluster.raftChecker().unplannedElections() - elections;
+        int leaderChanges = cluster.raftChecker.unplannedElections() - elections;
         // A leader that is removed from the configuration steps down, which causes a legitimate election.
-        if (leaderChanges > MAX_LEADER_CHANGES && cluster.raftChecker().lastConfigIndex() <= initialCommitIndex) {
+        if (leaderChanges > MAX_LEADER_CHANGES && cluster.raftChecker.lastConfigIndex() <= initialCommitIndex) {
             fail("leader changed " + leaderChanges + " times within " + STABILITY_TIMEOUTS + " election timeouts");
         }
         cluster.members().forEach(member -> member.setClockAccurate(false));
     }
 
-    /** Returns the maximum current election timeout of the connected members, because the timeouts are adaptive. */
+    /** Returns the longest of the connected members' adaptive election timeouts. */
     private long electionTimeout() {
         long max = 0;
         for (SimulatedRaftMember member : cluster.members()) {
             SimulatedProcess process = member.process();
             if (process != null && connected.contains(member.id())) {
-                max = Math.max(max, process.core().electionMillis());
+                max = Math.max(max, process.core.electionMillis());
             }
         }
         return max;
@@ -90,11 +76,11 @@ final class LivenessChecker {
         scheduler.runRound();
         SimulatedRaftMember leader = cluster.leader();
         if (leader != null && round % ROUNDS_BETWEEN_COMMANDS == 0) {
-            leader.run(0, random, process -> cluster.clients().submit(leader, process, random, () -> committed = true));
+            leader.run(0, random, process -> cluster.clients.submit(leader, process, random, () -> committed = true));
         }
     }
 
-    /** Reports a violation, unless an in-flight membership change has left the connected members without a majority. */
+    /** Throws a liveness violation, unless a membership change has left the connected members without a majority. */
     private void fail(String message) {
         if (cluster.isQuorum(connected::contains)) {
             throw new InvariantViolationException(

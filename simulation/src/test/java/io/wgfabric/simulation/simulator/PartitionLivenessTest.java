@@ -13,18 +13,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that a fully connected majority makes progress during partial network partitions, within the bounds defined by
- * {@link LivenessChecker}.
- */
+/** Tests that a fully connected Raft majority makes progress during partial network partitions. */
 class PartitionLivenessTest {
     private static final int ONE_WAY_PATTERNS = 300;
 
-    /**
-     * Verifies that a fully connected majority makes progress under every combination of blocked links.
-     *
-     * @param expectedPatterns the number of combinations that leave a fully connected majority
-     */
     @ParameterizedTest
     @CsvSource({"3, 7", "4, 23", "5, 636"})
     void majorityMakesProgressUnderEverySymmetricPartition(int members, int expectedPatterns) {
@@ -67,8 +59,8 @@ class PartitionLivenessTest {
     void livenessCheckFailsWhenNothingCommits() {
         SimulatedCluster cluster = newCluster(1, 3);
         for (String id : cluster.ids()) {
-            cluster.network().block(id, "m0");
-            cluster.network().block(id, "m1");
+            cluster.network.block(id, "m0");
+            cluster.network.block(id, "m1");
         }
         LivenessChecker checker = new LivenessChecker(cluster, cluster.ids(), new SplittableRandom(1));
         assertThrows(InvariantViolationException.class, () -> checker.check(false));
@@ -90,7 +82,7 @@ class PartitionLivenessTest {
         for (int from = 0; from < blocked.length; from++) {
             for (int to = 0; to < blocked.length; to++) {
                 if (blocked[from][to]) {
-                    cluster.network().block("m" + from, "m" + to);
+                    cluster.network.block("m" + from, "m" + to);
                 }
             }
         }
@@ -98,16 +90,12 @@ class PartitionLivenessTest {
         try {
             new LivenessChecker(cluster, connected, random).check(true);
         } catch (InvariantViolationException violation) {
-            throw new AssertionError(
-                    "partition pattern " + seed + " with " + blocked.length + " members: " + violation.getMessage(),
-                    violation);
+            String pattern = "partition pattern " + seed + " with " + blocked.length + " members: ";
+            throw new AssertionError(pattern + violation.getMessage(), violation);
         }
         return true;
     }
 
-    /**
-     * Returns the first majority whose members are all connected in both directions, or an empty set if there is none.
-     */
     private static Set<String> connectedMajority(boolean[][] blocked) {
         for (int mask = 0; mask < 1 << blocked.length; mask++) {
             if (2 * Integer.bitCount(mask) > blocked.length && isConnected(mask, blocked)) {

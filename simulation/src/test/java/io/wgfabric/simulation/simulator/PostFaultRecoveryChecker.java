@@ -21,7 +21,7 @@ final class PostFaultRecoveryChecker {
     }
 
     void check() {
-        cluster.network().heal();
+        cluster.network.heal();
         for (SimulatedRaftMember member : cluster.members()) {
             member.disk().failAt(0);
             member.start(0, random);
@@ -30,30 +30,24 @@ final class PostFaultRecoveryChecker {
         long targetIndex = -1;
         for (int round = 0; round < MAX_ROUNDS && (round % 64 != 0 || cluster.canRecover()); round++) {
             targetIndex = runRound(round, targetIndex);
-            if (targetIndex >= 0
-                    && isConverged(targetIndex)
-                    && cluster.workload().agents().areUpToDate()) {
-                cluster.clients().checkFinalState();
-                if (cluster.profile().fullStack()) {
-                    cluster.workload().checkFinalState(cluster);
+            if (targetIndex >= 0 && isConverged(targetIndex) && cluster.workload.agents.areUpToDate()) {
+                cluster.clients.checkFinalState();
+                if (cluster.profile.fullStack()) {
+                    cluster.workload.checkFinalState(cluster);
                 }
                 return;
             }
         }
-        if (!cluster.canRecover()) {
-            return;
+        if (cluster.canRecover()) {
+            throw new InvariantViolationException(
+                    "cluster did not recover after all faults were removed:" + cluster.describe());
         }
-        throw new InvariantViolationException(
-                "cluster did not recover after all faults were removed:" + cluster.describe());
     }
 
-    /**
-     * Runs one scheduler round and returns the log index that must commit for the cluster to count as recovered. The
-     * target is set by submitting a command once there is a leader.
-     */
+    /** Runs one round, submits a command if there is a leader, and returns the log index that must commit. */
     private long runRound(int round, long previousTarget) {
         scheduler.runRound();
-        cluster.workload().agents().runRound(cluster, random);
+        cluster.workload.agents.runRound(cluster, random);
         SimulatedRaftMember leader = cluster.leader();
         SimulatedProcess leaderProcess = leader == null ? null : leader.process();
         if (leader == null
@@ -62,12 +56,12 @@ final class PostFaultRecoveryChecker {
                 || (previousTarget >= 0 && round % 100 != 99)) {
             return previousTarget;
         }
-        leader.run(0, random, process -> cluster.clients().submit(leader, process, random, () -> {}));
-        return cluster.raftChecker().commitIndex() + 1;
+        leader.run(0, random, process -> cluster.clients.submit(leader, process, random, () -> {}));
+        return cluster.raftChecker.commitIndex() + 1;
     }
 
     private boolean isConverged(long targetIndex) {
-        if (cluster.raftChecker().commitIndex() < targetIndex) {
+        if (cluster.raftChecker.commitIndex() < targetIndex) {
             return false;
         }
         int leaders = 0;
@@ -80,15 +74,15 @@ final class PostFaultRecoveryChecker {
                 }
                 return false;
             }
-            leaders += process.core().role() == RaftCore.Role.LEADER ? 1 : 0;
-            if (process.applier().appliedIndex() < cluster.raftChecker().commitIndex()) {
+            leaders += process.core.role() == RaftCore.Role.LEADER ? 1 : 0;
+            if (process.applier.appliedIndex() < cluster.raftChecker.commitIndex()) {
                 return false;
             }
-            if (digest != null && digest != process.replica().digest()) {
+            if (digest != null && digest != process.replica.digest()) {
                 throw new InvariantViolationException(
                         "members applied the same entries but have different states:" + cluster.describe());
             }
-            digest = process.replica().digest();
+            digest = process.replica.digest();
         }
         return leaders == 1;
     }

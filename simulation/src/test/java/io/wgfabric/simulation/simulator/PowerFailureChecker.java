@@ -28,7 +28,6 @@ public final class PowerFailureChecker implements Function<long[], String> {
     private static final String OWNER = "power/a";
     private static final VoterConfiguration SINGLE_VOTER = VoterConfiguration.of(List.of("a"));
 
-    /** A file system image that stays mounted until it is closed. */
     private record LoopMount(Path directory) implements AutoCloseable {
         static LoopMount of(Path device, Path directory) throws IOException {
             Files.createDirectories(directory);
@@ -48,7 +47,6 @@ public final class PowerFailureChecker implements Function<long[], String> {
         }
     }
 
-    /** Returns whether the current user can create and mount a file system image. */
     static boolean isSupported() {
         return ExternalCommands.isInstalled("mkfs.ext4")
                 && ExternalCommands.run("losetup", "--find").ok();
@@ -80,14 +78,14 @@ public final class PowerFailureChecker implements Function<long[], String> {
             String failure = checkDurable(
                     "the vote",
                     directory,
-                    recovered -> "b".equals(recovered.persistentState().vote()));
+                    log -> "b".equals(log.persistentState().vote()));
             for (long index = 1; index <= 2 && failure.isEmpty(); index++) {
                 wal.append(List.of(RaftEntry.noop(index, 7)), 0);
                 int entries = (int) index;
                 failure = checkDurable(
                         "entry " + index,
                         directory,
-                        recovered -> recovered.persistentState().entries().size() == entries);
+                        log -> log.persistentState().entries().size() == entries);
             }
             if (failure.isEmpty()) {
                 wal.snapshots().write(new SnapshotMeta(2, 7, SINGLE_VOTER), new byte[10_000]);

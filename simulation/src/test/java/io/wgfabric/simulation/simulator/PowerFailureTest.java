@@ -26,10 +26,7 @@ class PowerFailureTest {
         assertEquals("", new PowerFailureChecker().apply(new long[0]));
     }
 
-    /**
-     * Verifies that the power failure check detects a deliberately removed fsync call. The simulator cannot detect it,
-     * because it replaces the mutated disk implementation.
-     */
+    /** Removes an fsync call and expects data loss. The simulator cannot catch this, because it replaces the disk. */
     @ParameterizedTest
     @CsvSource({
         "file contents are never fsynced, channel.force(metadata);",

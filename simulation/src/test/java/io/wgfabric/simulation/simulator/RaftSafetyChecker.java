@@ -1,5 +1,7 @@
 package io.wgfabric.simulation.simulator;
 
+import static io.wgfabric.simulation.simulator.InvariantViolationException.check;
+
 import io.wgfabric.jgroups.raft.RaftCore;
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.raft.VoterConfiguration;
@@ -18,7 +20,6 @@ final class RaftSafetyChecker {
 
     private record VoteKey(String member, long term) {}
 
-    /** A committed entry and the term of the leader that first committed it. */
     private record CommittedEntry(RaftEntry entry, long commitTerm) {}
 
     private final Map<Long, String> leaders = new HashMap<>();
@@ -30,12 +31,10 @@ final class RaftSafetyChecker {
     private boolean hadSingleVoter;
     private long lastConfigIndex;
 
-    /** Creates a checker for a cluster whose initial voters start with one entry that is committed without a leader. */
     RaftSafetyChecker(RaftEntry bootstrapEntry) {
         committed.add(new CommittedEntry(bootstrapEntry, 0));
     }
 
-    /** Returns the highest index that any leader has committed. */
     long commitIndex() {
         return committed.size();
     }
@@ -44,15 +43,11 @@ final class RaftSafetyChecker {
         return leaders.size();
     }
 
-    /** Returns the number of elections that were not caused by a leadership transfer. */
     int unplannedElections() {
         return leaders.size() - transfers;
     }
 
-    /**
-     * Returns whether the cluster ever had a single voter, whose clock alone then determined the time. Two concurrent
-     * removals can cause this.
-     */
+    /** Returns whether the cluster ever had a single voter, whose clock alone then determined the time. */
     boolean hadSingleVoter() {
         return hadSingleVoter;
     }
@@ -74,16 +69,12 @@ final class RaftSafetyChecker {
         }
     }
 
-    /**
-     * Checks Election Safety and Leader Completeness: each term has at most one leader, which has all entries committed
-     * in earlier terms.
-     */
+    /** Checks Raft's Election Safety and Leader Completeness properties for a newly elected leader. */
     void checkLeader(String member, RaftCore core) {
         String previous = leaders.putIfAbsent(core.term(), member);
-        if (previous != null) {
-            InvariantViolationException.check(
-                    previous.equals(member), "two leaders in term " + core.term() + ": " + previous + ", " + member);
-        }
+        check(
+                previous == null || previous.equals(member),
+                "two leaders in term " + core.term() + ": " + previous + ", " + member);
         for (long index = core.baseIndex() + 1; index <= commitIndex(); index++) {
             CommittedEntry expected = committed.get((int) index - 1);
             boolean present = index <= core.lastIndex()
@@ -114,8 +105,8 @@ final class RaftSafetyChecker {
     }
 
     /**
-     * Checks that a leader starts a membership change only when Raft allows it. The previous change and an entry of the
-     * leader's own term must be committed (section 4.1 and its 2015 correction).
+     * Checks that a leader changes the membership only after committing the previous change and an entry of its own
+     * term (Raft dissertation, section 4.1 and its 2015 correction).
      */
     void checkMembershipChange(String leader, RaftEntry change, long previousConfigIndex, boolean established) {
         if (!established) {
@@ -130,10 +121,7 @@ final class RaftSafetyChecker {
 
     /** Checks that a committed entry is on the disks of a majority of the active configuration. */
     void checkCommit(String leader, RaftEntry entry, long term, VoterConfiguration configuration, Set<String> holders) {
-        int count = 0;
-        for (String voter : configuration.voters()) {
-            count += holders.contains(voter) ? 1 : 0;
-        }
+        long count = configuration.voters().stream().filter(holders::contains).count();
         if (2 * count <= configuration.voters().size()) {
             throw new InvariantViolationException(leader + " committed entry " + entry.index() + " of term "
                     + entry.term() + " without a quorum: stored only on " + holders + " of " + configuration);
@@ -142,14 +130,13 @@ final class RaftSafetyChecker {
         lastConfigIndex = entry.kind() == RaftEntry.Kind.CONFIGURATION ? entry.index() : lastConfigIndex;
     }
 
-    /** Returns the index of the last committed membership change, or 0 if there is none. */
     long lastConfigIndex() {
         return lastConfigIndex;
     }
 
-    /** Checks State Machine Safety at commit time: each index has one committed entry, which a leader commits first. */
+    /** Checks that a member commits only entries that a leader has already committed, with the same terms. */
     void checkCommitIndex(String member, RaftCore core, long from) {
-        InvariantViolationException.check(
+        check(
                 core.commitIndex() <= commitIndex(),
                 member + " has commit index " + core.commitIndex() + ", which no leader has committed");
         for (long index = Math.max(from, core.baseIndex() + 1); index <= core.commitIndex(); index++) {
@@ -163,19 +150,18 @@ final class RaftSafetyChecker {
 
     /** Checks that an applied entry was committed and produces the same state on every member. */
     void checkApplied(String member, long index, byte[] command, long digest) {
-        InvariantViolationException.check(index <= commitIndex(), member + " applied uncommitted entry " + index);
+        check(index <= commitIndex(), member + " applied uncommitted entry " + index);
         if (!Arrays.equals(command, committedAt(index).data())) {
             throw new InvariantViolationException(
                     member + " applied a command at index " + index + " that differs from the committed one");
         }
         Long previous = digests.putIfAbsent(index, digest);
-        InvariantViolationException.check(
-                previous == null || previous == digest, member + " has a divergent state at index " + index);
+        check(previous == null || previous == digest, member + " has a divergent state at index " + index);
     }
 
     void checkRestored(String member, long index, long digest) {
         Long previous = digests.get(index);
-        InvariantViolationException.check(
+        check(
                 index == 0 || (previous != null && previous == digest),
                 member + " restored a snapshot with a divergent state at index " + index);
     }

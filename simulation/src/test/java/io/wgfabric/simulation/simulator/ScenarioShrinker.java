@@ -4,18 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Minimizes a failing scenario by delta debugging. It removes progressively smaller chunks of actions as long as the
- * scenario still fails (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002, using
- * complements only).
+ * Minimizes a failing simulation by delta debugging (Zeller and Hildebrandt, 2002). It removes ever smaller chunks of
+ * actions as long as the scenario still fails.
  */
 public final class ScenarioShrinker {
     private ScenarioShrinker() {}
 
-    /**
-     * Returns a shorter scenario that still fails, or the original if there is none.
-     *
-     * @param maxAttempts the maximum number of runs
-     */
+    /** Returns the shortest failing scenario found in {@code maxAttempts} runs, which may be the original. */
     public static SimulationScenario shrink(SimulationScenario failing, int maxAttempts) {
         SimulationResult initial = Simulator.run(failing);
         if (initial.violation() == null) {

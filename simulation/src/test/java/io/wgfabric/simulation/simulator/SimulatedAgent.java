@@ -6,13 +6,13 @@ import io.wgfabric.core.netmap.Netmap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A model of one agent's memory, disk and netmap update stream. It must accept and reject the same netmaps as
- * {@code Agent}.
+ * Models how one agent receives and stores network configurations (netmaps). It must accept the same ones as {@code
+ * Agent}.
  */
 final class SimulatedAgent {
     private static final long MAC_KEY = 0x6a09e667f3bcc909L;
 
-    /** A netmap with a keyed hash in place of a signature. */
+    /** A network configuration with a keyed hash in place of a signature. */
     record SignedNetmap(Netmap netmap, long mac) {
         static SignedNetmap of(Netmap netmap) {
             return new SignedNetmap(netmap, mac(netmap));
@@ -28,7 +28,7 @@ final class SimulatedAgent {
         }
     }
 
-    /** The final message of a netmap update stream, which reports that the node was removed or quarantined. */
+    /** A manager's final message to an agent whose node was removed or quarantined. */
     private record EvictionNotice(boolean removed, Revision revision) {}
 
     private final NodeId node;
@@ -37,10 +37,7 @@ final class SimulatedAgent {
     private @Nullable Netmap stored;
     private boolean quarantined;
     private boolean removed;
-    /**
-     * The netmap that is waiting to be sent to this agent, or null. A newer message replaces one that has not been sent
-     * yet.
-     */
+    /** The next network configuration to deliver. A newer one replaces it. */
     private @Nullable SignedNetmap pendingNetmap;
 
     private @Nullable EvictionNotice pendingEviction;
@@ -88,7 +85,6 @@ final class SimulatedAgent {
         pendingEviction = new EvictionNotice(wasRemoved, revision);
     }
 
-    /** Receives the pending message from the netmap update stream, if any. */
     void receive(AgentSimulator agents) {
         SignedNetmap signed = pendingNetmap;
         EvictionNotice notice = pendingEviction;
@@ -134,7 +130,7 @@ final class SimulatedAgent {
         quarantined = !removed;
     }
 
-    /** Returns whether the agent has the latest netmap's content, or knows that its node was evicted. */
+    /** Returns whether the agent has the latest network configuration, or knows that its node is quarantined. */
     boolean isUpToDate(Netmap latest) {
         Netmap active = current;
         return latest.member(node).isEmpty() ? quarantined : active != null && active.contentEquals(latest);

@@ -1,5 +1,7 @@
 package io.wgfabric.simulation.simulator;
 
+import static io.wgfabric.simulation.simulator.InvariantViolationException.check;
+
 import io.wgfabric.jgroups.raft.RaftEntry;
 import io.wgfabric.jgroups.stack.PendingLeaderQuery;
 import java.nio.ByteBuffer;
@@ -20,21 +22,16 @@ final class SimulatedClients {
 
     private final SimulatedCluster cluster;
     private final ArrayDeque<Runnable> pendingChecks = new ArrayDeque<>();
-    /** The Raft log index of each test command that has no meaning to the state machine, by command ID. */
+    /** The Raft log index of each command, by command ID. Unused when the real state machine runs. */
     private final Map<Long, Long> indexByCommand = new HashMap<>();
 
     private long scannedIndex;
     private long commandCount;
-    private int acknowledged;
     private int reads;
     private int changes;
 
     SimulatedClients(SimulatedCluster cluster) {
         this.cluster = cluster;
-    }
-
-    int acknowledged() {
-        return acknowledged;
     }
 
     int reads() {
@@ -45,47 +42,38 @@ final class SimulatedClients {
         return changes;
     }
 
-    /**
-     * Submits a command to a member. Must be called from within the member's process.
-     *
-     * @param onAcknowledged runs when the client learns that the command is committed
-     */
+    /** Submits a command from within a member's process, and runs the callback once the client learns of the commit. */
     void submit(
             SimulatedRaftMember member, SimulatedProcess process, SplittableRandom random, Runnable onAcknowledged) {
-        if (cluster.profile().fullStack()) {
-            cluster.workload().submit(cluster, process, member, random, pendingChecks, onAcknowledged);
+        if (cluster.profile.fullStack()) {
+            cluster.workload.submit(process, member.id(), random, pendingChecks, onAcknowledged);
             return;
         }
         long commandId = ++commandCount;
         byte[] command =
                 ByteBuffer.allocate(8 + random.nextInt(12)).putLong(commandId).array();
-        CompletableFuture<byte[]> unused = process.requests()
+        CompletableFuture<Void> unused = process.requests
                 .append(command, TIMEOUT)
-                .whenComplete((response, failure) -> {
-                    if (failure == null) {
-                        pendingChecks.add(() -> acknowledged(commandId));
-                        pendingChecks.add(onAcknowledged);
-                    }
+                .thenRun(() -> {
+                    pendingChecks.add(() -> checkCommitted(commandId));
+                    pendingChecks.add(onAcknowledged);
                 });
     }
 
-    private void acknowledged(long commandId) {
-        acknowledged++;
+    private void checkCommitted(long commandId) {
         scanLog();
-        InvariantViolationException.check(
-                indexByCommand.containsKey(commandId),
-                "command " + commandId + " was acknowledged but is not committed");
+        check(indexByCommand.containsKey(commandId), "command " + commandId + " was acknowledged but is not committed");
     }
 
     /** Checks that each command appears in the log at most once, regardless of retransmissions. */
     private void scanLog() {
-        RaftSafetyChecker raft = cluster.raftChecker();
+        RaftSafetyChecker raft = cluster.raftChecker;
         while (scannedIndex < raft.commitIndex()) {
             RaftEntry entry = raft.committedAt(++scannedIndex);
             if (entry.kind() == RaftEntry.Kind.COMMAND) {
                 Long previousIndex =
                         indexByCommand.put(ByteBuffer.wrap(entry.data()).getLong(), scannedIndex);
-                InvariantViolationException.check(
+                check(
                         previousIndex == null,
                         "duplicate command at log indexes " + previousIndex + " and " + scannedIndex);
             }
@@ -93,64 +81,50 @@ final class SimulatedClients {
     }
 
     void read(SimulatedRaftMember member, SimulatedProcess process) {
-        long minIndex = cluster.raftChecker().commitIndex();
-        long minRevision = cluster.workload().acknowledgedRevision();
-        CompletableFuture<Void> unused = process.requests()
+        long minIndex = cluster.raftChecker.commitIndex();
+        long minRevision = cluster.workload.acknowledgedRevision();
+        CompletableFuture<Void> unused = process.requests
                 .query(PendingLeaderQuery.Kind.READ, "", TIMEOUT)
-                .whenComplete((ignored, failure) -> {
-                    if (failure == null) {
-                        long applied = process.applier().appliedIndex();
-                        long observedRevision =
-                                process.replica().state().revision().number();
-                        pendingChecks.add(() -> {
-                            checkRead(member.id(), applied, minIndex);
-                            InvariantViolationException.check(
-                                    observedRevision >= minRevision,
-                                    "stale read on " + member.id() + ": missed acknowledged revision " + minRevision);
-                        });
-                    }
+                .thenRun(() -> {
+                    long applied = process.applier.appliedIndex();
+                    long observedRevision = process.replica.state().revision().number();
+                    pendingChecks.add(() -> {
+                        checkRead(member.id(), applied, minIndex);
+                        check(
+                                observedRevision >= minRevision,
+                                "stale read on " + member.id() + ": missed acknowledged revision " + minRevision);
+                    });
                 });
     }
 
     private void checkRead(String member, long applied, long minIndex) {
         reads++;
-        InvariantViolationException.check(
+        check(
                 applied >= minIndex,
                 "stale read on " + member + ": observed index " + applied + ", but index " + minIndex
                         + " was already committed");
     }
 
-    /** Requests a membership change. */
     void changeMembership(SimulatedProcess process, PendingLeaderQuery.Kind kind, String memberId) {
-        CompletableFuture<Void> unused = process.requests()
-                .query(kind, memberId, TIMEOUT)
-                .whenComplete((ignored, failure) -> {
-                    if (failure == null) {
-                        changes++;
-                    }
-                });
+        CompletableFuture<Void> unused =
+                process.requests.query(kind, memberId, TIMEOUT).thenRun(() -> changes++);
     }
 
-    /** Checks the responses that clients received during the last step. */
     void runPendingChecks() {
-        Runnable check = pendingChecks.poll();
-        while (check != null) {
-            check.run();
-            check = pendingChecks.poll();
+        while (!pendingChecks.isEmpty()) {
+            pendingChecks.remove().run();
         }
     }
 
-    /** Notifies clients and agents that a member has crashed and will not respond. */
     void onCrash(String member) {
-        if (cluster.profile().fullStack()) {
-            cluster.workload().onCrash(member);
-            cluster.workload().agents().onManagerCrash(member);
+        if (cluster.profile.fullStack()) {
+            cluster.workload.onCrash(member);
+            cluster.workload.agents.onManagerCrash(member);
         }
     }
 
-    /** Checks the log at the end of the run. */
     void checkFinalState() {
-        if (!cluster.profile().fullStack()) {
+        if (!cluster.profile.fullStack()) {
             scanLog();
         }
     }

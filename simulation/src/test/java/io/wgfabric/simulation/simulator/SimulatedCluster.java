@@ -14,23 +14,20 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The members, network, clock and invariant checkers of one simulation run. Not thread-safe, but separate instances may
- * run concurrently.
- */
+/** The members, network, clock and invariant checkers of one simulation run. Not thread-safe. */
 final class SimulatedCluster {
     private static final int MAX_MEMBERS = 8;
 
-    private final SimulationProfile profile;
+    final SimulationProfile profile;
     private final SplittableRandom random;
-    private final SimulationTraceHasher trace = new SimulationTraceHasher();
-    private final SimulatedNetwork network = new SimulatedNetwork(trace);
-    private final RaftSafetyChecker raftChecker;
+    final SimulationTraceHasher trace = new SimulationTraceHasher();
+    final SimulatedNetwork network = new SimulatedNetwork(trace);
+    final RaftSafetyChecker raftChecker;
     private final TreeMap<String, SimulatedRaftMember> members = new TreeMap<>();
     private final Set<String> ids = new TreeSet<>();
-    private final VoterConfiguration initialVoters;
-    private final FabricWorkload workload;
-    private final SimulatedClients clients;
+    final VoterConfiguration initialVoters;
+    final FabricWorkload workload;
+    final SimulatedClients clients;
     private long now;
     private int crashes;
 
@@ -63,34 +60,6 @@ final class SimulatedCluster {
         return member;
     }
 
-    SimulationProfile profile() {
-        return profile;
-    }
-
-    VoterConfiguration initialVoters() {
-        return initialVoters;
-    }
-
-    SimulatedNetwork network() {
-        return network;
-    }
-
-    RaftSafetyChecker raftChecker() {
-        return raftChecker;
-    }
-
-    FabricWorkload workload() {
-        return workload;
-    }
-
-    SimulatedClients clients() {
-        return clients;
-    }
-
-    SimulationTraceHasher trace() {
-        return trace;
-    }
-
     Collection<SimulatedRaftMember> members() {
         return members.values();
     }
@@ -121,16 +90,13 @@ final class SimulatedCluster {
         now += millis;
     }
 
-    /** Records that a member's process has crashed. */
     void onCrash(SimulatedRaftMember member) {
         crashes++;
         trace.add("end " + member.id());
         clients.onCrash(member.id());
     }
 
-    /**
-     * Returns the members that have the entry on disk, whether up or down. A lost disk counts with its former contents.
-     */
+    /** Returns the members that have ever stored a log entry, including those that are down or lost their disk. */
     Set<String> holders(long index, long term) {
         Set<String> holders = new TreeSet<>();
         for (SimulatedRaftMember member : members.values()) {
@@ -159,8 +125,8 @@ final class SimulatedCluster {
         for (SimulatedRaftMember member : members.values()) {
             SimulatedProcess process = member.process();
             if (process != null
-                    && process.core().role() == RaftCore.Role.LEADER
-                    && (leader == null || process.core().term() > term(leader))) {
+                    && process.core.role() == RaftCore.Role.LEADER
+                    && (leader == null || process.core.term() > term(leader))) {
                 leader = member;
             }
         }
@@ -169,13 +135,10 @@ final class SimulatedCluster {
 
     private static long term(SimulatedRaftMember member) {
         SimulatedProcess process = member.process();
-        return process == null ? 0 : process.core().term();
+        return process == null ? 0 : process.core.term();
     }
 
-    /**
-     * Runs the threads of a member's process once. The apply and snapshot threads are randomly skipped so that they
-     * lag.
-     */
+    /** Runs each of a member's threads once, randomly skipping the apply and snapshot threads so that they lag. */
     void step(SimulatedRaftMember member, int crashPoint, SplittableRandom actionRandom) {
         member.run(crashPoint, actionRandom, process -> {
             process.step();
@@ -206,15 +169,9 @@ final class SimulatedCluster {
         }
     }
 
-    /**
-     * Destroys a member's disk and adds a member with a new ID. Does nothing unless the other members form a quorum in
-     * every current or pending configuration.
-     */
+    /** Destroys a member's disk and adds a member with a new ID, provided that the others still form a quorum. */
     void replace(SimulatedRaftMember victim, SplittableRandom actionRandom) {
-        if (members.size() >= MAX_MEMBERS || victim.isLost()) {
-            return;
-        }
-        if (!isQuorum(id -> !id.equals(victim.id()) && isIntact(id))) {
+        if (members.size() >= MAX_MEMBERS || !canLose(victim)) {
             return;
         }
         trace.add("lose " + victim.id());
@@ -225,13 +182,17 @@ final class SimulatedCluster {
 
     /** Erases a member's disk but keeps its ID, provided that the other intact members still form a quorum. */
     void wipe(SimulatedRaftMember victim, SplittableRandom actionRandom) {
-        if (!victim.isLost() && isQuorum(id -> !id.equals(victim.id()) && isIntact(id))) {
+        if (canLose(victim)) {
             trace.add("wipe " + victim.id());
             victim.wipe(actionRandom);
         }
     }
 
-    /** Returns whether the selected members form a quorum in every current or pending configuration. */
+    private boolean canLose(SimulatedRaftMember victim) {
+        return !victim.isLost() && isQuorum(id -> !id.equals(victim.id()) && isIntact(id));
+    }
+
+    /** Returns whether the selected members form a Raft quorum in every current or pending voter configuration. */
     boolean isQuorum(Predicate<String> included) {
         for (SimulatedRaftMember member : members.values()) {
             VoterConfiguration voters = member.durable().configuration();
@@ -243,16 +204,12 @@ final class SimulatedCluster {
         return true;
     }
 
-    /** Returns whether the member still holds all state that it has acknowledged. */
     boolean isIntact(String id) {
         SimulatedRaftMember member = members.get(id);
         return member != null && member.isIntact();
     }
 
-    /**
-     * Returns whether the members with intact disks still form a quorum. They may not if a delayed voter removal
-     * coincided with a disk loss.
-     */
+    /** Returns whether the members with intact disks form a quorum. A voter removal plus a disk loss can prevent it. */
     boolean canRecover() {
         return isQuorum(this::isIntact);
     }

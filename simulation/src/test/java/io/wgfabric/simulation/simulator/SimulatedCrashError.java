@@ -1,9 +1,6 @@
 package io.wgfabric.simulation.simulator;
 
-/**
- * Thrown to crash a simulated process immediately. It extends {@code Error} so that production code does not catch it
- * by accident.
- */
+/** Crashes a simulated process. It is an {@code Error} so that production code does not catch it by accident. */
 final class SimulatedCrashError extends Error {
     private static final long serialVersionUID = 1L;
 

@@ -18,7 +18,6 @@ import java.util.TreeMap;
  * unsynced directory changes (create, rename, delete) survives a power failure, and a failed sync loses none of them.
  */
 final class SimulatedDisk implements RaftDisk {
-    /** The page size, which is small so that one append spans several pages. */
     private static final int PAGE_BYTES = 64;
 
     /** A file's cached contents, its contents on stable storage, and the dirty range. */
@@ -59,7 +58,6 @@ final class SimulatedDisk implements RaftDisk {
             System.arraycopy(cached, from, stored, from, to - from);
         }
 
-        /** Marks all pages as clean without writing them. */
         void markClean() {
             dirtyFrom = Integer.MAX_VALUE;
             dirtyTo = 0;
@@ -104,7 +102,6 @@ final class SimulatedDisk implements RaftDisk {
     private TreeMap<String, Inode> syncedEntries = new TreeMap<>();
     private final List<DirectoryChange> pendingChanges = new ArrayList<>();
     private int failureCountdown;
-    private int forceCount;
 
     SimulatedDisk(String name, CrashTrigger crashTrigger, SimulationTraceHasher trace) {
         this.name = name;
@@ -117,11 +114,6 @@ final class SimulatedDisk implements RaftDisk {
         failureCountdown = n;
     }
 
-    int forceCount() {
-        return forceCount;
-    }
-
-    /** Simulates a power failure, which loses a random part of the data that was not forced. */
     void losePower(SplittableRandom random) {
         int survivingChanges = random.nextInt(pendingChanges.size() + 1);
         TreeMap<String, Inode> recovered = syncedEntries;
@@ -246,7 +238,6 @@ final class SimulatedDisk implements RaftDisk {
                 inode.markClean();
                 throw e;
             }
-            forceCount++;
             inode.force();
         }
 

@@ -59,10 +59,7 @@ class SimulatedDiskTest {
         assertEquals(0, disk.size(FILE));
     }
 
-    /**
-     * Verifies that reopening the write-ahead log makes an entry durable whose earlier sync failed. After a failed sync
-     * the member halts, and its next process reads cached data that is not yet on disk.
-     */
+    /** After a failed fsync, the restarted member reads cached data that is not yet on disk and must write it again. */
     @Test
     void reopeningLogPersistsEntryWhoseSyncFailed() throws IOException {
         WriteAheadLog wal = open();

@@ -15,8 +15,8 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * The clock of one simulated manager process, which combines a possibly skewed wall clock with time reports from the
- * other managers. Its envelope timestamps must be kept consistent with {@code ReplicatedFabric}.
+ * The clock of one simulated manager: a possibly skewed wall clock combined with the other managers' time reports. It
+ * must timestamp commands as {@code ReplicatedFabric} does.
  */
 final class SimulatedManagerClock {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
@@ -36,22 +36,18 @@ final class SimulatedManagerClock {
         clusterClock = new ClusterClock(this::wallTime, () -> trueTime(cluster), this::status, this::broadcast);
     }
 
-    /** Returns the true simulated time. */
     static Instant trueTime(SimulatedCluster cluster) {
         return START.plusMillis(cluster.now());
     }
 
-    /**
-     * Returns the local wall clock time. A sole voter's clock is never skewed, because there is nothing to compare it
-     * with.
-     */
+    /** Returns the member's wall clock time. A sole voter's clock is never skewed, since nothing could correct it. */
     private Instant wallTime() {
-        boolean soleVoter = process.core().configuration().voters().size() < 2;
+        boolean soleVoter = process.core.configuration().voters().size() < 2;
         return soleVoter ? trueTime(cluster) : trueTime(cluster).plus(member.clockSkew());
     }
 
     private RaftMemberStatus status() {
-        RaftCore core = process.core();
+        RaftCore core = process.core;
         boolean isLeader = core.role() == RaftCore.Role.LEADER;
         return new RaftMemberStatus(
                 member.id(),
@@ -84,7 +80,7 @@ final class SimulatedManagerClock {
     }
 
     CommandEnvelope createEnvelope(Actor actor, RequestId request, Command command) {
-        FabricState state = process.replica().state();
+        FabricState state = process.replica.state();
         Cluster clusterState = state.cluster();
         if (clusterState == null || clusterState.level() < FeatureLevels.CLUSTER_TIME) {
             return new CommandEnvelope(clusterClock.instant().truncatedTo(ChronoUnit.MILLIS), actor, request, command);

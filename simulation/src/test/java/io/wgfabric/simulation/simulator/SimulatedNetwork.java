@@ -14,13 +14,9 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedNetwork {
     private static final int INBOX_CAPACITY = 48;
 
-    /** An encoded message and its sender. */
     @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
     record InFlightMessage(String from, byte[] bytes) {
-        /**
-         * Returns whether the network may duplicate this message. Consensus messages and commands tolerate duplicates;
-         * queries and their responses assume a transport without them.
-         */
+        /** Returns whether the network may duplicate this message. Queries and their responses do not tolerate that. */
         boolean mayBeDuplicated() {
             return bytes[1] <= 3;
         }
@@ -61,12 +57,7 @@ final class SimulatedNetwork {
         return inbox == null ? 0 : inbox.size();
     }
 
-    /**
-     * Returns the oldest or a random message from a member's inbox, or null if none is deliverable.
-     *
-     * @param senders the members whose messages may be delivered
-     * @param duplicate whether to leave the message in the inbox so that it is delivered again
-     */
+    /** Takes the oldest or a random message from a member's inbox. With {@code duplicate}, a copy stays there. */
     @Nullable InFlightMessage poll(String to, Set<String> senders, SplittableRandom random, boolean reorder, boolean duplicate) {
         List<InFlightMessage> inbox = inboxes.get(to);
         if (inbox == null || inbox.isEmpty()) {
@@ -95,10 +86,5 @@ final class SimulatedNetwork {
 
     void heal() {
         blockedLinks.clear();
-    }
-
-    /** Discards the inbox of a member that is permanently gone. */
-    void remove(String member) {
-        inboxes.remove(member);
     }
 }

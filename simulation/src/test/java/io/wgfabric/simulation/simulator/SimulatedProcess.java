@@ -27,8 +27,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One incarnation of a member's process, from start to crash. It wires up the production classes as {@code Member}
- * does, but runs them on the simulator's single thread. {@link #step} must be kept consistent with {@code RaftLoop}.
+ * One run of a simulated Raft member's process, from start to crash. It wires up the production classes on the
+ * simulator's single thread. {@link #step} must be kept consistent with {@code RaftLoop}.
  */
 final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender {
     private static final int MAILBOX_CAPACITY = 256;
@@ -36,13 +36,13 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
     private final SimulatedRaftMember member;
     private final SimulatedCluster cluster;
     private final WriteAheadLog wal;
-    private final RaftCore core;
+    final RaftCore core;
     private final RaftEffectRunner runner;
     private final RaftMailbox mailbox = new RaftMailbox(MAILBOX_CAPACITY);
-    private final RaftProposalTracker requests;
-    private final LogApplier applier;
-    private final SimulatedReplica replica;
-    private final SimulatedManagerClock clock;
+    final RaftProposalTracker requests;
+    final LogApplier applier;
+    final SimulatedReplica replica;
+    final SimulatedManagerClock clock;
     private final ArrayDeque<Runnable> snapshotWrites = new ArrayDeque<>();
 
     private long checkedCommit;
@@ -59,21 +59,20 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
         this.member = member;
         this.cluster = cluster;
         SplittableRandom random = new SplittableRandom(seed);
-        wal = WriteAheadLog.open(
-                member.disk(), "world/" + member.id(), cluster.profile().segmentBytes());
+        wal = WriteAheadLog.open(member.disk(), "world/" + member.id(), cluster.profile.segmentBytes());
         if (member.shouldBootstrap() && wal.isNew()) {
-            wal.append(List.of(RaftEntry.configuration(1, 1, cluster.initialVoters())), 1);
+            wal.append(List.of(RaftEntry.configuration(1, 1, cluster.initialVoters)), 1);
             wal.saveHardState(new RaftEffects.HardState(1, null));
         }
         PersistentRaftState restored = wal.persistentState();
         member.verifyRestored(restored);
-        core = new RaftCore(member.id(), cluster.profile().settings(), random::nextLong, restored);
+        core = new RaftCore(member.id(), cluster.profile.settings(), random::nextLong, restored);
         replica = cluster.newReplica(member.id());
         clock = new SimulatedManagerClock(cluster, member, this);
         requests = new RaftProposalTracker(
                 member.id(),
                 random.nextLong() | 1,
-                cluster.profile().maxPending(),
+                cluster.profile.maxPending(),
                 this,
                 mailbox,
                 Runnable::run,
@@ -83,13 +82,13 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
                 replica,
                 requests,
                 wal.snapshots(),
-                cluster.profile().snapshots().staggeredFor(member.id()),
+                cluster.profile.snapshots().staggeredFor(member.id()),
                 mailbox,
                 snapshotWrites::add,
                 core::isSendingSnapshot,
                 member::nanos,
                 SimulatedProcess::fail);
-        runner = new RaftEffectRunner(wal, cluster.profile().chunkBytes(), this);
+        runner = new RaftEffectRunner(wal, cluster.profile.chunkBytes(), this);
         applier.restore();
         replay();
     }
@@ -112,33 +111,12 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
         throw new HaltedException(cause);
     }
 
-    /** Thrown when a thread of the simulated process fails, which halts the process. */
     static final class HaltedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         HaltedException(Throwable cause) {
             super(cause);
         }
-    }
-
-    RaftCore core() {
-        return core;
-    }
-
-    RaftProposalTracker requests() {
-        return requests;
-    }
-
-    LogApplier applier() {
-        return applier;
-    }
-
-    SimulatedReplica replica() {
-        return replica;
-    }
-
-    SimulatedManagerClock clock() {
-        return clock;
     }
 
     void offer(RaftEvent event) {
@@ -156,10 +134,9 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
         }
     }
 
-    /** Runs the periodic timers. */
     void tick() {
         requests.tick();
-        if (cluster.profile().fullStack()) {
+        if (cluster.profile.fullStack()) {
             clock.tick();
         }
     }
@@ -187,12 +164,10 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
         CompletableFuture<Void> unused = applier.submitSnapshot();
     }
 
-    /** Applies all pending entries, as the apply thread would. */
     void apply() {
         applier.runPendingTasks();
     }
 
-    /** Runs one pending task of the snapshot writer thread. */
     void writeSnapshot() {
         Runnable write = snapshotWrites.poll();
         if (write != null) {
@@ -222,17 +197,17 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
     }
 
     /**
-     * Reports an election win to the Raft safety checker, once the current step's disk writes are done. A sole voter
-     * wins before its vote is durable, so a crash in between means that no leader was elected.
+     * Reports an election win to the Raft safety checker. This waits for the disk writes, because a sole voter wins
+     * before its vote is durable.
      */
     private void reportElection() {
         if (justElected) {
             justElected = false;
-            cluster.raftChecker().checkLeader(member.id(), core);
+            cluster.raftChecker.checkLeader(member.id(), core);
         }
     }
 
-    /** Records the current step's disk writes as durable, because the member now acknowledges them to others. */
+    /** Marks the pending Raft log writes as durable, because the member is about to acknowledge them to others. */
     private void recordDurable(RaftEffects effects) {
         if (sentCount < Integer.MAX_VALUE) {
             sentCount = Integer.MAX_VALUE;
@@ -244,7 +219,7 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
 
     /** Checks the invariants of a step before its effects become visible to other members. */
     private void checkStep(RaftEffects effects) {
-        RaftSafetyChecker checker = cluster.raftChecker();
+        RaftSafetyChecker checker = cluster.raftChecker;
         boolean isLeader = core.role() == RaftCore.Role.LEADER;
         if (core.term() < checkedTerm || core.commitIndex() < checkedCommit) {
             throw new InvariantViolationException("term or commit index of " + member.id() + " decreased");
@@ -273,7 +248,7 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
     }
 
     private void checkCommit(RaftEffects effects, boolean asLeader) {
-        RaftSafetyChecker checker = cluster.raftChecker();
+        RaftSafetyChecker checker = cluster.raftChecker;
         if (asLeader && core.commitIndex() > checker.commitIndex()) {
             if (core.termAt(core.commitIndex()) != core.term()) {
                 throw new InvariantViolationException(
@@ -294,10 +269,7 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
         checkedCommit = core.commitIndex();
     }
 
-    /**
-     * Returns whether this member is the leader and has committed an entry in its term. This must happen even without
-     * client requests.
-     */
+    /** Returns whether this member is the leader and has committed an entry in its term. */
     boolean isEstablished() {
         return core.role() == RaftCore.Role.LEADER && core.termAt(core.commitIndex()) == core.term();
     }
@@ -310,19 +282,19 @@ final class SimulatedProcess implements RaftEffectRunner.Callbacks, FrameSender 
             recordDurable(effects);
         }
         if (message instanceof RaftMessage.VoteRequest request && !request.pre()) {
-            cluster.raftChecker().checkVote(member.voterId(), request.term(), member.id());
+            cluster.raftChecker.checkVote(member.voterId(), request.term(), member.id());
         } else if (message instanceof RaftMessage.VoteResponse response && response.granted() && !response.pre()) {
-            cluster.raftChecker().checkVote(member.voterId(), response.term(), to);
+            cluster.raftChecker.checkVote(member.voterId(), response.term(), to);
         } else if (message instanceof RaftMessage.TimeoutNow) {
-            cluster.raftChecker().recordTransfer();
+            cluster.raftChecker.recordTransfer();
         }
         send(to, new RaftFrame.ConsensusMessage(message));
     }
 
     @Override
     public boolean send(String to, RaftFrame frame) {
-        member.crashTrigger().countDown();
-        cluster.network().send(member.id(), to, RaftFrame.encode(frame));
+        member.crashTrigger.countDown();
+        cluster.network.send(member.id(), to, RaftFrame.encode(frame));
         return true;
     }
 

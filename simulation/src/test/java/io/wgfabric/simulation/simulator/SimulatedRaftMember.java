@@ -12,27 +12,21 @@ import org.jspecify.annotations.Nullable;
 /** A member of the simulated Raft cluster, with a disk and, while it is up, a process. */
 final class SimulatedRaftMember {
 
-    /** A task that runs inside a simulated process and may crash it. */
     interface ProcessTask {
         void run(SimulatedProcess process) throws IOException;
     }
 
-    /**
-     * The possible speeds of a member's clock, where 8 is the speed of real time. Most are accurate. A slow clock keeps
-     * a deposed leader active long after a new election.
-     */
+    /** The possible clock speeds, where 8 is real time. A slow clock keeps a deposed leader active for longer. */
     private static final int[] CLOCK_RATES = {1, 2, 4, 8, 8, 8, 8, 8};
 
     private final String id;
     private final SimulatedCluster cluster;
     private final boolean initialVoter;
-    private final CrashTrigger crashTrigger = new CrashTrigger();
+    final CrashTrigger crashTrigger = new CrashTrigger();
     private final long seed;
 
     private SimulatedDisk disk;
-    /** The speed of this member's clock, where 8 is the speed of real time. Safety must not depend on clocks. */
     private int clockRate;
-    /** The member's local time when its clock speed last changed. */
     private long localBaseMillis;
 
     private long globalBaseMillis;
@@ -41,9 +35,11 @@ final class SimulatedRaftMember {
     private Duration clockSkew = Duration.ZERO;
 
     private DurabilityChecker durable = new DurabilityChecker();
-    /** The records of what this member's erased disks held, which still counts toward earlier commits. */
+    /** The contents of this member's erased disks, which still count toward the quorum of earlier commits. */
     private final List<DurabilityChecker> wipedDisks = new ArrayList<>();
-    /** The ID under which the one-vote-per-term check tracks this member. It changes with each new disk. */
+    /**
+     * This member's identity for the one-vote-per-term check. It changes when a disk wipe erases the member's votes.
+     */
     private String voterId;
 
     private @Nullable SimulatedProcess process;
@@ -58,7 +54,7 @@ final class SimulatedRaftMember {
         this.initialVoter = initialVoter;
         this.seed = seed;
         clockRate = CLOCK_RATES[(int) (seed & 7)];
-        disk = new SimulatedDisk(id, crashTrigger, cluster.trace());
+        disk = new SimulatedDisk(id, crashTrigger, cluster.trace);
         voterId = id;
     }
 
@@ -66,19 +62,16 @@ final class SimulatedRaftMember {
         return id;
     }
 
-    /** Returns the member's local monotonic time in milliseconds. */
     long now() {
         return localBaseMillis + (cluster.now() - globalBaseMillis) * clockRate / 8;
     }
 
-    /** Sets whether the clock runs at the true rate or at the member's own rate. */
     void setClockAccurate(boolean accurate) {
         localBaseMillis = now();
         globalBaseMillis = cluster.now();
         clockRate = accurate ? 8 : CLOCK_RATES[(int) (seed & 7)];
     }
 
-    /** Returns the offset of the wall clock from the true time; negative if it is behind. */
     Duration clockSkew() {
         return clockSkew;
     }
@@ -91,10 +84,6 @@ final class SimulatedRaftMember {
         return now() * 1_000_000;
     }
 
-    /**
-     * Returns the ID under which the one-vote-per-term check tracks this member. A member with a wiped disk has
-     * forgotten its votes and may vote again.
-     */
     String voterId() {
         return voterId;
     }
@@ -107,15 +96,10 @@ final class SimulatedRaftMember {
         return disk;
     }
 
-    CrashTrigger crashTrigger() {
-        return crashTrigger;
-    }
-
     DurabilityChecker durable() {
         return durable;
     }
 
-    /** Returns whether the entry is on this member's disk or was on one that has been wiped. */
     boolean everStored(long index, long term) {
         return durable.contains(index, term) || wipedDisks.stream().anyMatch(wiped -> wiped.contains(index, term));
     }
@@ -124,7 +108,6 @@ final class SimulatedRaftMember {
         return process != null;
     }
 
-    /** Records the Raft core's output (writes and messages) that is being executed, or null once it is done. */
     void setInFlightEffects(@Nullable RaftEffects effects) {
         inFlightEffects = effects;
     }
@@ -133,12 +116,10 @@ final class SimulatedRaftMember {
         return inFlightEffects;
     }
 
-    /** Returns whether the member's disk is permanently lost. */
     boolean isLost() {
         return lost;
     }
 
-    /** Returns whether the member's disk still holds all acknowledged state that the cluster relies on. */
     boolean isIntact() {
         return !lost && !durable.isOnProbation();
     }
@@ -147,11 +128,7 @@ final class SimulatedRaftMember {
         return process;
     }
 
-    int startCount() {
-        return startCount;
-    }
-
-    /** Checks the recovered state against the acknowledged state. The first start is accepted as the baseline. */
+    /** Checks that the Raft state read from disk at startup includes everything that this member has acknowledged. */
     void verifyRestored(PersistentRaftState restored) {
         if (wasStarted) {
             durable = durable.verifyRestored(id, restored, inFlightEffects);
@@ -173,7 +150,7 @@ final class SimulatedRaftMember {
         try {
             process = new SimulatedProcess(this, cluster, seed + startCount);
         } catch (SimulatedCrashError | SimulatedDiskException | SimulatedProcess.HaltedException e) {
-            cluster.trace().add("no start");
+            cluster.trace.add("no start");
             if (random.nextBoolean()) {
                 disk.losePower(random);
             }
@@ -184,7 +161,6 @@ final class SimulatedRaftMember {
         }
     }
 
-    /** Runs a task in the process. If the process crashes, a power failure may follow. */
     void run(int crashPoint, SplittableRandom random, ProcessTask task) {
         SimulatedProcess running = process;
         if (running == null) {
@@ -207,10 +183,8 @@ final class SimulatedRaftMember {
         }
     }
 
-    /** Crashes the process if it is running, and optionally simulates a power failure. */
     void crash(boolean powerFailure, SplittableRandom random) {
-        SimulatedProcess running = process;
-        if (running != null) {
+        if (process != null) {
             process = null;
             cluster.onCrash(this);
         }
@@ -219,21 +193,18 @@ final class SimulatedRaftMember {
         }
     }
 
-    /**
-     * Destroys the disk permanently. Its entries still count as stored; otherwise any disk loss would be a violation.
-     */
+    /** Destroys the disk permanently. Its entries still count as stored, or any disk loss would be a violation. */
     void destroyDisk(SplittableRandom random) {
         crash(false, random);
         lost = true;
     }
 
-    /** Replaces the disk with an empty one. */
     void wipe(SplittableRandom random) {
         crash(false, random);
         wipedDisks.add(durable);
         durable = new DurabilityChecker();
         wasStarted = false;
         voterId += "'";
-        disk = new SimulatedDisk(id, crashTrigger, cluster.trace());
+        disk = new SimulatedDisk(id, crashTrigger, cluster.trace);
     }
 }

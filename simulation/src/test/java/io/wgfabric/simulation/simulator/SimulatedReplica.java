@@ -6,7 +6,6 @@ import io.wgfabric.core.state.model.FabricState;
 /** A replica that exposes its state to the simulator's invariant checkers. */
 interface SimulatedReplica extends Replica {
 
-    /** Returns a hash of the state. */
     long digest();
 
     /** Returns the state of the real state machine, or an empty state if this replica does not run it. */

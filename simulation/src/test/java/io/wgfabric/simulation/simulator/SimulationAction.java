@@ -1,25 +1,20 @@
 package io.wgfabric.simulation.simulator;
 
 /**
- * One step of a simulation, such as a message delivery or an injected fault. Each action has its own seed, so it
- * behaves the same when shrinking removes other actions.
+ * One step of a simulation, such as a message delivery or a fault. It has its own seed, so that it behaves the same
+ * when other actions are removed.
  */
 public record SimulationAction(Kind kind, long seed) {
 
-    /** The types of simulation action. */
     public enum Kind {
-        /** Delivers some messages to a member. */
         DELIVER,
-        /** Runs a member's timers. */
         TICK,
-        /** Submits client commands to a member. */
         SUBMIT,
         /** Submits a linearizable read to a member. */
         READ,
         /** Adds or removes a voter. */
         CHANGE,
         SNAPSHOT,
-        /** Requests a leadership transfer. */
         TRANSFER,
         /** Kills a process, possibly with a power failure. */
         CRASH,
@@ -27,7 +22,6 @@ public record SimulationAction(Kind kind, long seed) {
         /** Partitions the network in one or both directions. */
         CUT,
         HEAL,
-        /** Makes an upcoming disk operation fail. */
         DISK_ERROR,
         /** Destroys a member's disk and adds a new member with an empty disk. */
         REPLACE,

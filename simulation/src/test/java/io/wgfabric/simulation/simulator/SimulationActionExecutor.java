@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Applies simulation actions to a simulated cluster. An action that is not currently possible is a no-op. */
@@ -19,19 +20,18 @@ final class SimulationActionExecutor {
 
     SimulationActionExecutor(SimulatedCluster cluster) {
         this.cluster = cluster;
-        this.profile = cluster.profile();
+        this.profile = cluster.profile;
     }
 
     void execute(SimulationAction action) {
         SplittableRandom random = new SplittableRandom(action.seed());
-        cluster.trace().add(action.kind().name());
+        cluster.trace.add(action.kind().name());
         cluster.advanceTime(random.nextInt(profile.maxStepMillis()));
         switch (action.kind()) {
             case DELIVER -> deliver(cluster.randomMember(random), cluster.ids(), random);
             case TICK -> tick(cluster.randomMember(random), random);
             case SUBMIT -> submit(random);
-            case READ ->
-                runOnLiveMember(random, (member, process) -> cluster.clients().read(member, process));
+            case READ -> runOnLiveMember(random, (member, process) -> cluster.clients.read(member, process));
             case CHANGE -> changeMembership(random);
             case SNAPSHOT -> runOnLiveMember(random, (member, process) -> process.takeSnapshot());
             case TRANSFER -> transferLeadership(random);
@@ -46,13 +46,8 @@ final class SimulationActionExecutor {
             case ENDURE -> checkLivenessUnderPartition(random);
             case ELECT -> forceElection(random);
             case LONE_LEADER -> isolateLeader(random);
-            case AGENT -> cluster.workload().agents().runRandomAction(cluster, random);
+            case AGENT -> cluster.workload.agents.runRandomAction(cluster, random);
         }
-    }
-
-    /** An operation on a simulated process. */
-    private interface ProcessAction {
-        void run(SimulatedRaftMember member, SimulatedProcess process);
     }
 
     private int randomCrashPoint(SplittableRandom random) {
@@ -70,7 +65,7 @@ final class SimulationActionExecutor {
                 boolean duplicate = random.nextInt(profile.lossOneIn()) == 0;
                 boolean drop = random.nextInt(profile.lossOneIn()) == 0;
                 SimulatedNetwork.InFlightMessage message =
-                        cluster.network().poll(member.id(), senders, random, reorder, duplicate);
+                        cluster.network.poll(member.id(), senders, random, reorder, duplicate);
                 if (message != null && !drop) {
                     process.receive(message);
                 }
@@ -90,16 +85,16 @@ final class SimulationActionExecutor {
         int count = 1 + random.nextInt(3);
         target.run(0, random, process -> {
             for (int i = 0; i < count; i++) {
-                cluster.clients().submit(target, process, random, () -> {});
+                cluster.clients.submit(target, process, random, () -> {});
             }
         });
         cluster.step(target, randomCrashPoint(random), random);
     }
 
-    private void runOnLiveMember(SplittableRandom random, ProcessAction action) {
+    private void runOnLiveMember(SplittableRandom random, BiConsumer<SimulatedRaftMember, SimulatedProcess> action) {
         SimulatedRaftMember member = cluster.randomLiveMember(random);
         if (member != null) {
-            member.run(0, random, process -> action.run(member, process));
+            member.run(0, random, process -> action.accept(member, process));
             cluster.step(member, randomCrashPoint(random), random);
         }
     }
@@ -112,16 +107,16 @@ final class SimulationActionExecutor {
     }
 
     private void requestMembershipChange(SimulatedProcess process, SimulatedRaftMember target, boolean add) {
-        VoterConfiguration remaining = process.core().configuration().without(target.id());
+        VoterConfiguration remaining = process.core.configuration().without(target.id());
         long intactVoters =
                 remaining.voters().stream().filter(cluster::isIntact).count();
         int minVoters = profile.fullStack() ? 2 : 0; // a single voter would leave only one clock
         if (add && !target.isLost()) {
-            cluster.clients().changeMembership(process, PendingLeaderQuery.Kind.ADD_VOTER, target.id());
+            cluster.clients.changeMembership(process, PendingLeaderQuery.Kind.ADD_VOTER, target.id());
         } else if (!add
                 && intactVoters >= remaining.quorumSize()
                 && remaining.voters().size() >= minVoters) {
-            cluster.clients().changeMembership(process, PendingLeaderQuery.Kind.REMOVE_VOTER, target.id());
+            cluster.clients.changeMembership(process, PendingLeaderQuery.Kind.REMOVE_VOTER, target.id());
         }
     }
 
@@ -149,20 +144,16 @@ final class SimulationActionExecutor {
         }
         if (!member.isUp() && !member.isLost()) {
             member.start(random.nextInt(6) == 0 ? 1 + random.nextInt(10) : 0, random);
-            cluster.clients().runPendingChecks();
+            cluster.clients.runPendingChecks();
             cluster.notifyConnectivity();
         }
     }
 
-    /**
-     * Partitions a random group from the rest in one or both directions, or blocks one direction between two members.
-     */
+    /** Cuts a random group of members off from the rest, or blocks one direction of a single link. */
     private void partition(SplittableRandom random) {
         if (random.nextInt(3) == 0) {
-            cluster.network()
-                    .block(
-                            cluster.randomMember(random).id(),
-                            cluster.randomMember(random).id());
+            String from = cluster.randomMember(random).id();
+            cluster.network.block(from, cluster.randomMember(random).id());
         } else {
             Set<String> group = randomSubset(random);
             boolean blockInbound = random.nextInt(4) > 0;
@@ -171,10 +162,10 @@ final class SimulationActionExecutor {
                 for (String outside : cluster.ids()) {
                     if (!group.contains(outside)) {
                         if (blockOutbound) {
-                            cluster.network().block(inside, outside);
+                            cluster.network.block(inside, outside);
                         }
                         if (blockInbound) {
-                            cluster.network().block(outside, inside);
+                            cluster.network.block(outside, inside);
                         }
                     }
                 }
@@ -194,14 +185,11 @@ final class SimulationActionExecutor {
     }
 
     private void heal() {
-        cluster.network().heal();
+        cluster.network.heal();
         cluster.notifyConnectivity();
     }
 
-    /**
-     * Checks that a fully connected majority makes progress. Other links are blocked at random, in one or both
-     * directions, and stay blocked afterwards.
-     */
+    /** Blocks random links outside a fully connected majority, and checks that this majority makes progress. */
     private void checkLivenessUnderPartition(SplittableRandom random) {
         List<String> candidates = new ArrayList<>(cluster.ids());
         candidates.removeIf(id -> !cluster.isIntact(id));
@@ -212,16 +200,16 @@ final class SimulationActionExecutor {
             }
             connected.add(candidates.remove(random.nextInt(candidates.size())));
         }
-        cluster.network().heal();
+        cluster.network.heal();
         boolean oneWay = random.nextBoolean();
         int density = random.nextInt(9);
         for (String from : cluster.ids()) {
             for (String to : cluster.ids()) {
                 boolean bothConnected = connected.contains(from) && connected.contains(to);
                 if (!bothConnected && random.nextInt(8) < density) {
-                    cluster.network().block(from, to);
+                    cluster.network.block(from, to);
                     if (!oneWay) {
-                        cluster.network().block(to, from);
+                        cluster.network.block(to, from);
                     }
                 }
             }
@@ -236,24 +224,18 @@ final class SimulationActionExecutor {
         new LivenessChecker(cluster, connected, random).check(random.nextInt(4) == 0);
     }
 
-    /**
-     * Skews the wall clock of the first member. No other clock is ever skewed, so the majority is correct with three or
-     * more voters.
-     */
+    /** Skews the wall clock of the first member only, so that a majority of three or more voters stays correct. */
     private void skewClock(SplittableRandom random) {
         SimulatedRaftMember member = cluster.members().iterator().next();
         member.setClockSkew(Duration.ZERO);
-        if (random.nextInt(4) > 0 && cluster.workload().usesClusterTime()) {
+        if (random.nextInt(4) > 0 && cluster.workload.usesClusterTime()) {
             long maxSkewSeconds = 1L << random.nextInt(31); // from one second to decades
             member.setClockSkew(
                     Duration.ofSeconds((random.nextBoolean() ? 1 : -1) * (1 + random.nextLong(maxSkewSeconds))));
         }
     }
 
-    /**
-     * Makes one member campaign after an election timeout, then delivers messages within a subset of the members. The
-     * election may not complete.
-     */
+    /** Makes one member campaign, then delivers messages among only some members. The election may not complete. */
     private void forceElection(SplittableRandom random) {
         SimulatedRaftMember candidate = cluster.randomMember(random);
         for (int i = 0; i < 4 && !candidate.durable().configuration().contains(candidate.id()); i++) {
@@ -280,20 +262,17 @@ final class SimulationActionExecutor {
     /** Lets the new leader commit, then reads from the old leader, which may not know that it was deposed. */
     private void attemptStaleRead(SimulatedRaftMember oldLeader, List<String> group, SplittableRandom random) {
         exchangeMessages(group, 16, null, random);
-        oldLeader.run(0, random, process -> cluster.clients().read(oldLeader, process));
+        oldLeader.run(0, random, process -> cluster.clients.read(oldLeader, process));
         cluster.step(oldLeader, 0, random);
     }
 
-    /**
-     * Returns a group that contains the candidate: either a minimal quorum without the current leader, or a random
-     * subset.
-     */
+    /** Returns the candidate plus either a random subset of the members or a minimal quorum without the leader. */
     private List<String> electionGroup(
             SimulatedRaftMember candidate, @Nullable SimulatedRaftMember leader, SplittableRandom random) {
         List<String> group = new ArrayList<>(randomSubset(random));
         SimulatedProcess process = candidate.process();
         if (process != null && random.nextInt(3) > 0) {
-            VoterConfiguration voters = process.core().configuration();
+            VoterConfiguration voters = process.core.configuration();
             group = new ArrayList<>(voters.voters());
             group.remove(candidate.id());
             if (leader != null) {
@@ -310,7 +289,7 @@ final class SimulationActionExecutor {
 
     private static boolean isLeader(SimulatedRaftMember member) {
         SimulatedProcess process = member.process();
-        return process != null && process.core().role() == RaftCore.Role.LEADER;
+        return process != null && process.core.role() == RaftCore.Role.LEADER;
     }
 
     /** Delivers messages within a group until none remain or the candidate becomes leader. */
@@ -320,7 +299,7 @@ final class SimulationActionExecutor {
         int idle = 0;
         for (int i = 0; i < maxDeliveries && idle < 8; i++) {
             SimulatedRaftMember member = cluster.member(group.get(random.nextInt(group.size())));
-            if (member != null && member.isUp() && cluster.network().pendingCount(member.id()) > 0) {
+            if (member != null && member.isUp() && cluster.network.pendingCount(member.id()) > 0) {
                 idle = 0;
                 deliver(member, senders, random);
             } else {
@@ -348,13 +327,11 @@ final class SimulationActionExecutor {
         return group;
     }
 
-    /**
-     * Submits commands and membership changes to a leader that reaches few or no followers, then possibly crashes it.
-     */
+    /** Submits commands and membership changes to a leader that reaches few followers, then possibly crashes it. */
     private void proposeInIsolation(SimulatedRaftMember leader, List<String> group, SplittableRandom random) {
         leader.run(0, random, process -> {
             for (int i = random.nextInt(3); i > 0; i--) {
-                cluster.clients().submit(leader, process, random, () -> {});
+                cluster.clients.submit(leader, process, random, () -> {});
             }
             for (int i = Math.max(0, random.nextInt(5) - 2); i > 0; i--) {
                 requestMembershipChange(process, cluster.randomMember(random), random.nextInt(3) > 0);

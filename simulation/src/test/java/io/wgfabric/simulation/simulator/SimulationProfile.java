@@ -35,20 +35,10 @@ public record SimulationProfile(
 
     /** Returns a profile in which all members start as voters and faults occur only if a test injects them. */
     static SimulationProfile faultFree(int members) {
+        RaftSettings settings = new RaftSettings(100, 3, 20, 16, 4_000, 3, 2_000, 1 << 20);
+        SnapshotPolicy snapshots = new SnapshotPolicy(1_000, 1 << 20, 0);
         return new SimulationProfile(
-                false,
-                members,
-                members,
-                new RaftSettings(100, 3, 20, 16, 4_000, 3, 2_000, 1 << 20),
-                new SnapshotPolicy(1_000, 1 << 20, 0),
-                1 << 16,
-                1_000,
-                16,
-                Map.of(),
-                1,
-                1,
-                1,
-                1);
+                false, members, members, settings, snapshots, 1 << 16, 1_000, 16, Map.of(), 1, 1, 1, 1);
     }
 
     static SimulationProfile random(boolean fullStack, SplittableRandom random) {

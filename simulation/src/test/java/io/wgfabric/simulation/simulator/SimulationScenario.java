@@ -8,13 +8,9 @@ import java.util.SplittableRandom;
 /** The complete input of a simulation run, generated from one seed before the run starts. */
 public record SimulationScenario(long seed, SimulationProfile profile, List<SimulationAction> actions) {
 
-    /**
-     * The sampling interval for full simulations: one seed in n runs the real state machine and agents. The others use
-     * a hash as the state.
-     */
+    /** One seed in this many runs the real state machine and agents. The others test Raft alone. */
     public static final int FULL_STACK_ONE_IN = 10;
 
-    /** The default number of actions in a scenario. */
     public static final int DEFAULT_ACTION_COUNT = 500;
 
     public SimulationScenario {
@@ -29,27 +25,16 @@ public record SimulationScenario(long seed, SimulationProfile profile, List<Simu
         return seed % FULL_STACK_ONE_IN == 0;
     }
 
-    /**
-     * Generates a scenario with the default number of actions.
-     *
-     * @param fullStack whether to run the real state machine and agents
-     */
     public static SimulationScenario of(long seed, boolean fullStack) {
         return of(seed, fullStack, DEFAULT_ACTION_COUNT);
     }
 
-    /**
-     * Generates a scenario.
-     *
-     * @param count the number of actions; a smaller count yields a prefix of the same sequence
-     */
+    /** Generates a scenario with {@code count} actions. A smaller count yields a prefix of the same sequence. */
     public static SimulationScenario of(long seed, boolean fullStack, int count) {
         SplittableRandom random = new SplittableRandom(seed);
         SimulationProfile profile = SimulationProfile.random(fullStack, random);
-        int totalWeight = 0;
-        for (int weight : profile.weights().values()) {
-            totalWeight += weight;
-        }
+        int totalWeight =
+                profile.weights().values().stream().mapToInt(Integer::intValue).sum();
         List<SimulationAction> actions = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             actions.add(new SimulationAction(pickKind(profile, random.nextInt(totalWeight)), random.nextLong()));
@@ -68,7 +53,6 @@ public record SimulationScenario(long seed, SimulationProfile profile, List<Simu
         throw new IllegalArgumentException("random value exceeds the total weight");
     }
 
-    /** Returns a scenario with the same seed and profile but different actions. */
     SimulationScenario withActions(List<SimulationAction> newActions) {
         return new SimulationScenario(seed, profile, newActions);
     }

@@ -1,9 +1,8 @@
 package io.wgfabric.simulation.simulator;
 
-/**
- * Computes an order-sensitive 64-bit hash of all simulation events. Two runs of the same seed must produce the same
- * hash.
- */
+import java.util.Arrays;
+
+/** An order-sensitive 64-bit hash of all simulation events. Two runs of one seed must produce the same hash. */
 final class SimulationTraceHasher {
     private long hash = 0xcbf29ce484222325L;
 
@@ -13,11 +12,7 @@ final class SimulationTraceHasher {
 
     void add(byte[] bytes) {
         add(bytes.length);
-        int bytesHash = 1;
-        for (byte b : bytes) {
-            bytesHash = 31 * bytesHash + b;
-        }
-        add(bytesHash);
+        add(Arrays.hashCode(bytes));
     }
 
     void add(String text) {

@@ -5,14 +5,10 @@ import io.wgfabric.jgroups.stack.LogApplier;
 import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import org.jspecify.annotations.Nullable;
 
 /** Runs a scenario in the deterministic simulator. Runs are independent and may execute concurrently. */
 public final class Simulator {
-    /**
-     * The loggers silenced during simulation, held strongly so that their levels stay set. The JDK loses the level of a
-     * garbage-collected logger.
-     */
+    /** The loggers silenced during simulation. Without a strong reference, the JDK would forget their levels. */
     private static final List<Logger> SILENCED_LOGGERS =
             List.of(Logger.getLogger(LogApplier.class.getName()), Logger.getLogger(ClusterClock.class.getName()));
 
@@ -23,10 +19,7 @@ public final class Simulator {
 
     private Simulator() {}
 
-    /**
-     * Executes all actions, then removes all faults and checks that the cluster recovers. Failures are returned in the
-     * result rather than thrown.
-     */
+    /** Executes all actions, removes all faults and checks that the cluster recovers. Never throws on a violation. */
     public static SimulationResult run(SimulationScenario scenario) {
         SimulatedCluster cluster = null;
         Throwable violation = null;
@@ -42,11 +35,6 @@ public final class Simulator {
         } catch (RuntimeException | StackOverflowError e) {
             violation = e;
         }
-        return result(scenario, cluster, steps, violation);
-    }
-
-    private static SimulationResult result(
-            SimulationScenario scenario, @Nullable SimulatedCluster cluster, int steps, @Nullable Throwable violation) {
         if (cluster == null) {
             return new SimulationResult(scenario.seed(), steps, 0, 0, 0, 0, 0, 0, 0, violation);
         }
@@ -54,12 +42,12 @@ public final class Simulator {
                 scenario.seed(),
                 steps,
                 cluster.now(),
-                cluster.raftChecker().commitIndex(),
+                cluster.raftChecker.commitIndex(),
                 cluster.crashes(),
-                cluster.raftChecker().elections(),
-                cluster.clients().changes(),
-                cluster.clients().reads(),
-                cluster.trace().hash(),
+                cluster.raftChecker.elections(),
+                cluster.clients.changes(),
+                cluster.clients.reads(),
+                cluster.trace.hash(),
                 violation);
     }
 }

@@ -86,15 +86,14 @@ public final class SimulatorMain {
         long startNanos = System.nanoTime();
         CountDownLatch running = new CountDownLatch(threads);
         for (int i = 0; i < threads; i++) {
-            Thread worker = new Thread(
-                    () -> {
-                        try {
-                            runSeeds();
-                        } finally {
-                            running.countDown();
-                        }
-                    },
-                    "simulate-" + i);
+            Runnable task = () -> {
+                try {
+                    runSeeds();
+                } finally {
+                    running.countDown();
+                }
+            };
+            Thread worker = new Thread(task, "simulate-" + i);
             worker.setDaemon(true);
             worker.start();
         }
@@ -150,16 +149,11 @@ public final class SimulatorMain {
         }
     }
 
-    /** Formats the seed, trace hash and violation of a run, plus its actions if there are few. */
     static String describe(SimulationScenario scenario, SimulationResult result) {
-        StringBuilder text = new StringBuilder();
         Throwable violation = result.violation();
-        text.append(String.format(
-                Locale.ROOT,
-                "seed %d, trace %016x: %s",
-                result.seed(),
-                result.traceHash(),
-                violation == null ? "no violation" : violation.getMessage()));
+        String verdict = violation == null ? "no violation" : violation.getMessage();
+        StringBuilder text = new StringBuilder(
+                String.format(Locale.ROOT, "seed %d, trace %016x: %s", result.seed(), result.traceHash(), verdict));
         if (violation != null && result.steps() < SimulationScenario.DEFAULT_ACTION_COUNT / 2) {
             for (SimulationAction action : scenario.actions().subList(0, result.steps())) {
                 text.append("\n  ").append(action.kind()).append(' ').append(action.seed());

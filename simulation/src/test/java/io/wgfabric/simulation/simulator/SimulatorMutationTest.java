@@ -10,9 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Mutation tests that check that the simulator detects each deliberately injected bug within a bounded number of seeds.
- */
+/** Checks that the simulator detects each deliberately injected bug within a bounded number of seeds. */
 @Tag("integration")
 class SimulatorMutationTest {
     private static final String RAFT = "fabric-jgroups/src/main/java/io/wgfabric/jgroups/raft/";

@@ -11,9 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Runs randomized simulations and checks all invariants after every step. Use {@link SimulatorMain} to run more seeds.
- */
+/** Runs randomized simulations that check all invariants. Use {@link SimulatorMain} to run more seeds. */
 class SimulatorTest {
     private static final int SEEDS = 2_000;
 
@@ -42,9 +40,8 @@ class SimulatorTest {
             SimulationResult second = Simulator.run(SimulationScenario.of(seed));
             assertEquals(first.traceHash(), second.traceHash(), "seed " + seed);
             assertEquals(first.virtualMillis(), second.virtualMillis(), "seed " + seed);
-            assertNotEquals(
-                    first.traceHash(),
-                    Simulator.run(SimulationScenario.of(seed + 1)).traceHash());
+            SimulationResult other = Simulator.run(SimulationScenario.of(seed + 1));
+            assertNotEquals(first.traceHash(), other.traceHash());
         }
     }
 
@@ -63,9 +60,8 @@ class SimulatorTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         PrintStream stream = new PrintStream(out, true, StandardCharsets.UTF_8);
         assertEquals(0, SimulatorMain.run(stream, "--seeds", "1..6", "--threads", "2"));
-        assertTrue(
-                out.toString(StandardCharsets.UTF_8).contains("6 seeds, 3,000 steps"),
-                out.toString(StandardCharsets.UTF_8));
+        String output = out.toString(StandardCharsets.UTF_8);
+        assertTrue(output.contains("6 seeds, 3,000 steps"), output);
         assertEquals(2, SimulatorMain.run(stream, "--seeds", "6..1"));
         assertEquals(2, SimulatorMain.run(stream, "--what"));
     }

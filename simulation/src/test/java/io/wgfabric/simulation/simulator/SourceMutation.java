@@ -10,7 +10,6 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,14 +29,12 @@ import org.pcollections.TreePMap;
 record SourceMutation(String name, String file, String snippet, String replacement, boolean fullStack, int maxSeeds) {
 
     /**
-     * Compiles the mutated source and runs the simulator against it. Returns the first failing seed and its violation,
-     * or an empty string if the mutant survives.
+     * Runs the simulator on the mutated source. Returns the first failure, or an empty string if the mutant survives.
      */
     String run(Path projectRoot, Path outputDirectory) throws IOException, ReflectiveOperationException {
         return run(projectRoot, outputDirectory, FailingSeedFinder.class);
     }
 
-    /** Compiles the mutated source and runs the given bug detector class against it. */
     String run(Path projectRoot, Path outputDirectory, Class<? extends Function<long[], String>> detector)
             throws IOException, ReflectiveOperationException {
         Path source = projectRoot.resolve(file);
@@ -50,15 +47,9 @@ record SourceMutation(String name, String file, String snippet, String replaceme
         Path mutatedSource = outputDirectory.resolve(String.valueOf(source.getFileName()));
         Files.writeString(mutatedSource, original.replace(snippet, replacement), StandardCharsets.UTF_8);
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
-        List<String> arguments = List.of(
-                "-proc:none",
-                "-nowarn",
-                "-cp",
-                classPath(),
-                "-d",
-                outputDirectory.toString(),
-                mutatedSource.toString());
-        if (compiler.run(null, null, null, arguments.toArray(String[]::new)) != 0) {
+        String output = outputDirectory.toString();
+        String[] arguments = {"-proc:none", "-nowarn", "-cp", classPath(), "-d", output, mutatedSource.toString()};
+        if (compiler.run(null, null, null, arguments) != 0) {
             throw new IllegalStateException("mutant '" + name + "' does not compile");
         }
         Class<?> detectorClass = new MutantClassLoader(outputDirectory).loadClass(detector.getName());
@@ -68,14 +59,10 @@ record SourceMutation(String name, String file, String snippet, String replaceme
         return instance.apply(new long[] {1, maxSeeds, fullStack ? 1 : 0});
     }
 
-    /** Returns the class path needed to compile the mutated source, regardless of how the test was launched. */
     private static String classPath() {
         return Stream.of(Command.class, FabricStateMachine.class, RaftCore.class, NullMarked.class, TreePMap.class)
-                .map(type -> Path.of(URI.create(type.getProtectionDomain()
-                                .getCodeSource()
-                                .getLocation()
-                                .toString()))
-                        .toString())
+                .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
+                .map(location -> Path.of(URI.create(location.toString())).toString())
                 .collect(Collectors.joining(File.pathSeparator));
     }
 

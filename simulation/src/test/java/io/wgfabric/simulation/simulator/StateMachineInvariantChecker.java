@@ -1,5 +1,7 @@
 package io.wgfabric.simulation.simulator;
 
+import static io.wgfabric.simulation.simulator.InvariantViolationException.check;
+
 import io.wgfabric.api.AuditEntry;
 import io.wgfabric.api.Command;
 import io.wgfabric.api.Outcome;
@@ -33,19 +35,15 @@ import org.jspecify.annotations.Nullable;
  * is applied once with one outcome, addresses are unique, token limits hold, and the audit chain verifies.
  */
 final class StateMachineInvariantChecker {
-    /** The number of commands between comparisons of the full state. In between, only the audit chains are compared. */
+    /** How often, in log entries, the replicas' full states are compared. In between, only their hashes are. */
     private static final int FULL_COMPARE_INTERVAL = 8;
 
     private record RequestKey(Actor.Kind kind, String actor, RequestId request) {}
 
-    /** A command's outcome together with its serialized bytes. */
     @SuppressWarnings("ArrayRecordComponent") // shared bytes, never compared
     private record EncodedOutcome(Outcome outcome, byte[] encoded) {}
 
-    /**
-     * The token or quarantine lifetime at or above which an expiry during a run counts as a violation. A run simulates
-     * only seconds.
-     */
+    /** Tokens and quarantines that last at least this long must not expire in a run, which simulates only seconds. */
     private static final Duration LONG_TTL = Duration.ofHours(1);
 
     private final InstantSource trueTime;
@@ -57,18 +55,13 @@ final class StateMachineInvariantChecker {
     private final Set<TokenId> longLivedTokens = new HashSet<>();
 
     /**
-     * Creates a checker.
-     *
-     * @param trueTime the true simulated time, from which a member's clock may differ
-     * @param hadSingleVoter whether the cluster has ever had only one voter, whose clock was then authoritative even if
-     *     skewed
+     * @param hadSingleVoter whether the cluster ever had only one voter, whose clock was then trusted even if skewed
      */
     StateMachineInvariantChecker(InstantSource trueTime, BooleanSupplier hadSingleVoter) {
         this.trueTime = trueTime;
         this.hadSingleVoter = hadSingleVoter;
     }
 
-    /** Returns the latest state that any member has reached. */
     FabricState latestState() {
         return history.get(history.size() - 1);
     }
@@ -81,10 +74,7 @@ final class StateMachineInvariantChecker {
         return outcomes.get(new RequestKey(actor.kind(), actor.id(), request));
     }
 
-    /**
-     * Checks a command that a member has applied and returns the encoded outcome. The first member to apply an entry
-     * defines the expected result.
-     */
+    /** Checks that every member gets the same result for a log entry, and returns that result in encoded form. */
     byte[] checkApplied(
             long index, CommandEnvelope envelope, FabricState before, FabricStateMachine.ApplyResult result) {
         EncodedOutcome expected = outcomeByIndex.get(index);
@@ -144,19 +134,18 @@ final class StateMachineInvariantChecker {
         }
         Instant now = trueTime.instant();
         Instant time = result.state().time();
-        InvariantViolationException.check(
-                !time.isAfter(now), "cluster time " + time + " is ahead of the true time " + now);
+        check(!time.isAfter(now), "cluster time " + time + " is ahead of the true time " + now);
         if (!(result.outcome() instanceof Outcome.Accepted)) {
             boolean expired = command instanceof InternalCommand.JoinNode join
                     && result.outcome() instanceof Outcome.Rejected rejected
                     && rejected.rejection().reason() == Rejection.Reason.TOKEN_EXPIRED
                     && longLivedTokens.contains(join.token());
-            InvariantViolationException.check(!expired, "token with a TTL of hours expired within seconds: " + command);
+            check(!expired, "token with a TTL of hours expired within seconds: " + command);
         } else if (command instanceof InternalCommand.CreateToken create
                 && create.ttl().compareTo(LONG_TTL) >= 0) {
             longLivedTokens.add(create.token());
         } else {
-            InvariantViolationException.check(
+            check(
                     !(command instanceof InternalCommand.EndQuarantine),
                     "quarantine with a duration of hours ended early: " + command);
         }
@@ -194,18 +183,16 @@ final class StateMachineInvariantChecker {
         Set<Address> addresses = new HashSet<>();
         for (Node node : after.nodes().values()) {
             for (Address address : node.addresses()) {
-                InvariantViolationException.check(
-                        addresses.add(address), "address " + address + " is assigned to two nodes");
+                check(addresses.add(address), "address " + address + " is assigned to two nodes");
             }
         }
     }
 
-    /** Compares the full state digests of all members at the end of the run. */
     void checkFinalState(SimulatedCluster cluster) {
         for (SimulatedRaftMember member : cluster.members()) {
             SimulatedProcess process = member.process();
             if (process != null
-                    && !StateCodec.digest(process.replica().state()).equals(StateCodec.digest(latestState()))) {
+                    && !StateCodec.digest(process.replica.state()).equals(StateCodec.digest(latestState()))) {
                 throw new InvariantViolationException(
                         "state digest of " + member.id() + " differs from the other members");
             }
