@@ -18,15 +18,9 @@ import org.eclipse.jetty.http2.api.Stream;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Holds many unauthenticated connections to managers and keeps them from going idle with periodic health checks. A
- * disconnected client reconnects when its next request is due.
- */
+/** Floods managers with unauthenticated connections, and reopens those that the managers close. */
 final class AnonymousConnectionFlood implements AutoCloseable {
-    /**
-     * The interval between a client's requests. It is just below the manager idle timeout at which such a flood could
-     * crash a manager.
-     */
+    /** The interval between health checks, which keeps a connection just short of an idle timeout. */
     private static final Duration REQUEST_INTERVAL = Duration.ofSeconds(24);
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(20);
@@ -53,30 +47,22 @@ final class AnonymousConnectionFlood implements AutoCloseable {
     });
     private final List<AnonymousClient> clients = new ArrayList<>();
 
-    /** The number of successful connection attempts. */
     final LongAdder connects = new LongAdder();
 
     final LongAdder connectFailures = new LongAdder();
 
-    /**
-     * Starts {@code count} anonymous clients.
-     *
-     * @param sourceAddresses the number of loopback source addresses, starting at 127.0.0.1, assigned round-robin
-     * @param managers the target managers, assigned round-robin
-     */
+    /** Starts {@code count} clients, spread evenly over the managers and over source addresses from 127.0.0.1 up. */
     AnonymousConnectionFlood(int count, int sourceAddresses, List<String> managers) {
         for (int i = 1; i <= sourceAddresses; i++) {
             httpClients.add(new SharedHttp2Client("127.0.0." + i));
         }
+        long period = REQUEST_INTERVAL.toMillis();
         for (int i = 0; i < count; i++) {
-            AnonymousClient client =
+            var client =
                     new AnonymousClient(httpClients.get(i % httpClients.size()), managers.get(i % managers.size()));
             clients.add(client);
-            var unused = scheduler.scheduleAtFixedRate(
-                    client,
-                    ThreadLocalRandom.current().nextLong(REQUEST_INTERVAL.toMillis()),
-                    REQUEST_INTERVAL.toMillis(),
-                    TimeUnit.MILLISECONDS);
+            long offset = ThreadLocalRandom.current().nextLong(period);
+            var unused = scheduler.scheduleAtFixedRate(client, offset, period, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -90,7 +76,6 @@ final class AnonymousConnectionFlood implements AutoCloseable {
         }
     }
 
-    /** Returns the number of clients that are currently connected. */
     long openConnections() {
         return clients.stream().filter(AnonymousClient::isConnected).count();
     }

@@ -1,9 +1,12 @@
 package io.wgfabric.scale.agents;
 
+import static io.wgfabric.scale.agents.DosAttackerMain.NO_FILE;
+
 import io.wgfabric.api.common.Role;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.Await;
+import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -19,38 +22,19 @@ import java.util.stream.Stream;
  */
 final class DosAttack implements AutoCloseable {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
-    private static final String NO_FILE = "-";
 
     /** The memory limit of a manager in deploy/kubernetes/managers.yaml. */
     static final double MANAGER_MEMORY_LIMIT_MIB = 640;
 
-    /**
-     * Selects the attackers to run.
-     *
-     * @param anonymousClients the number of clients that connect without credentials
-     * @param sourceAddresses the number of source addresses of those clients; the first is shared with the legitimate
-     *     agents
-     * @param maliciousPeer whether a malicious peer attacks too
-     * @param maliciousOperator whether a malicious non-admin operator attacks too
-     */
+    /** The attackers to run. The first source address is shared with the legitimate agents. */
     record AttackConfig(int anonymousClients, int sourceAddresses, boolean maliciousPeer, boolean maliciousOperator) {}
 
-    /**
-     * The attackers' counters at one point in time.
-     *
-     * @param openConnections anonymous connections that are currently open
-     * @param connects successful anonymous connection attempts
-     * @param connectFailures failed anonymous connection attempts
-     * @param requests requests sent by the malicious peer and operator
-     */
+    /** The attackers' connection and request counts. {@code requests} counts the malicious peer and operator. */
     record AttackStats(long openConnections, long connects, long connectFailures, long requests) {
         static AttackStats parse(String line) {
-            String[] counts = line.split(" ", -1);
-            return new AttackStats(
-                    Long.parseLong(counts[0]),
-                    Long.parseLong(counts[1]),
-                    Long.parseLong(counts[2]),
-                    Long.parseLong(counts[3]));
+            long[] counts =
+                    Stream.of(line.split(" ", -1)).mapToLong(Long::parseLong).toArray();
+            return new AttackStats(counts[0], counts[1], counts[2], counts[3]);
         }
 
         long connectAttempts() {
@@ -71,11 +55,7 @@ final class DosAttack implements AutoCloseable {
         this.output = output;
     }
 
-    /**
-     * Returns the JVM options that the container images use for a manager.
-     *
-     * @param heapSize the maximum heap size, such as {@code 256m}
-     */
+    /** Returns the JVM options of a manager container, with a maximum heap size such as {@code 256m}. */
     static List<String> managerJvmOptions(String heapSize) {
         return List.of(
                 "-XX:+UseSerialGC",
@@ -85,11 +65,7 @@ final class DosAttack implements AutoCloseable {
                 "-XX:ArchiveRelocationMode=0");
     }
 
-    /**
-     * Starts the attacker process and waits for its first sample.
-     *
-     * @param directory the directory for the attackers' credentials and output
-     */
+    /** Starts the attacker process and waits until it first prints its statistics. */
     static DosAttack start(Path directory, FabricCluster managers, AttackConfig config) throws IOException {
         Files.createDirectories(directory);
         Path tokenFile = directory.resolve("mallory.token");
@@ -98,36 +74,25 @@ final class DosAttack implements AutoCloseable {
         }
         Path operatorFile = directory.resolve("eve.json");
         if (config.maliciousOperator()) {
-            managers.manager()
-                    .runCli(
-                            "operator",
-                            "create",
-                            "eve-" + directory.getFileName(),
-                            "--role",
-                            "operator",
-                            "--out",
-                            operatorFile);
+            String name = "eve-" + directory.getFileName();
+            managers.manager().runCli("operator", "create", name, "--role", "operator", "--out", operatorFile);
         }
-        List<String> arguments = new ArrayList<>(List.of(
-                Integer.toString(config.anonymousClients()),
-                Integer.toString(config.sourceAddresses()),
-                config.maliciousPeer() ? tokenFile.toString() : NO_FILE,
-                config.maliciousOperator() ? operatorFile.toString() : NO_FILE));
-        arguments.addAll(managers.apiAddresses());
+        List<String> arguments = ExternalCommands.args(
+                config.anonymousClients(),
+                config.sourceAddresses(),
+                config.maliciousPeer() ? tokenFile : NO_FILE,
+                config.maliciousOperator() ? operatorFile : NO_FILE,
+                managers.apiAddresses());
         List<String> command = new ArrayList<>(List.of("nice", "-n", "19"));
         command.addAll(JvmCommands.forMainClass(List.of("-Xmx2g"), DosAttackerMain.class, arguments));
         Path output = directory.resolve("strikes.txt");
         // The attacker process exits when its standard input is closed.
-        DosAttack attack = new DosAttack(
-                new ProcessBuilder(command)
-                        .redirectErrorStream(true)
-                        .redirectOutput(output.toFile())
-                        .start(),
-                output);
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        DosAttack attack = new DosAttack(builder.redirectOutput(output.toFile()).start(), output);
         Await.until(
                 "the attacker process to start",
                 START_TIMEOUT,
-                () -> attack.samples().size() > 0);
+                () -> !attack.samples().isEmpty());
         return attack;
     }
 
@@ -135,7 +100,7 @@ final class DosAttack implements AutoCloseable {
         return process.isAlive();
     }
 
-    /** Returns the samples reported so far, one per second. */
+    /** Returns the attack statistics reported so far, one entry per second. */
     List<AttackStats> samples() {
         try (Stream<String> lines = Files.lines(output)) {
             return lines.map(AttackStats::parse).toList();

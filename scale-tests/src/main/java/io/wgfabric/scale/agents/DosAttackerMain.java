@@ -26,7 +26,7 @@ import java.util.concurrent.locks.LockSupport;
  * attacker.
  */
 public final class DosAttackerMain {
-    private static final String NO_FILE = "-";
+    static final String NO_FILE = "-";
 
     private final LongAdder requests = new LongAdder();
 
@@ -39,12 +39,9 @@ public final class DosAttackerMain {
         DosAttackerMain attackers = new DosAttackerMain();
         ScheduledExecutorService executor = Executors.newScheduledThreadPool(3);
         if (!arguments[2].equals(NO_FILE)) {
-            JoinedNode peer = JoinedNode.join(
-                    "mallory-" + ProcessHandle.current().pid(),
-                    Files.readString(Path.of(arguments[2])),
-                    managers,
-                    JoinedNode.endpoints(65_000, 1_000),
-                    false);
+            String name = "mallory-" + ProcessHandle.current().pid();
+            String token = Files.readString(Path.of(arguments[2]));
+            JoinedNode peer = JoinedNode.join(name, token, managers, JoinedNode.endpoints(65_000, 1_000), false);
             executor.execute(() -> attackers.attackAsPeer(peer, managers));
         }
         if (!arguments[3].equals(NO_FILE)) {
@@ -53,15 +50,12 @@ public final class DosAttackerMain {
         }
         try (AnonymousConnectionFlood flood = new AnonymousConnectionFlood(
                 Integer.parseInt(arguments[0]), Integer.parseInt(arguments[1]), managers)) {
-            var unused = executor.scheduleAtFixedRate(
-                    () -> System.out.println(new DosAttack.AttackStats(
-                            flood.openConnections(),
-                            flood.connects.sum(),
-                            flood.connectFailures.sum(),
-                            attackers.requests.sum())),
-                    1,
-                    1,
-                    TimeUnit.SECONDS);
+            Runnable printStats = () -> System.out.println(new DosAttack.AttackStats(
+                    flood.openConnections(),
+                    flood.connects.sum(),
+                    flood.connectFailures.sum(),
+                    attackers.requests.sum()));
+            var unused = executor.scheduleAtFixedRate(printStats, 1, 1, TimeUnit.SECONDS);
             while (System.in.read() >= 0) {
                 // Ignore the input; only end of file matters.
             }
@@ -84,10 +78,7 @@ public final class DosAttackerMain {
         }
     }
 
-    /**
-     * Acts as a malicious operator that attempts privilege escalation and floods the audit log. The flood aims to evict
-     * other callers' entries.
-     */
+    /** Attempts privilege escalation and floods the audit log to evict other callers' entries. */
     private void attackAsOperator(ControlClient operator) {
         while (!Thread.currentThread().isInterrupted()) {
             attempt(() -> operator.call("POST", "/v1/tokens", Map.of("role", "mgmt", "ttlSeconds", 600), Void.class));

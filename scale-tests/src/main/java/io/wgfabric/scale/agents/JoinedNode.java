@@ -3,6 +3,7 @@ package io.wgfabric.scale.agents;
 import io.wgfabric.agent.client.ControlClient;
 import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.agent.wireguard.PrivateKey;
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.NodeName;
 import io.wgfabric.api.common.RequestId;
 import io.wgfabric.api.common.Role;
@@ -36,12 +37,9 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The credentials and initial netmap of a simulated node that has joined the cluster. The node joins like a real agent,
- * with a CA-pinned connection, new keys and a CSR, but has no data directory, so disk I/O is not measured.
+ * A simulated node that has joined the cluster like a real agent, but keeps its credentials in memory.
  *
- * @param tls presents the node's certificate and trusts the cluster's managers
- * @param netmapVersion the version of the netmap in the join response
- * @param verifiedNetmap that netmap, kept only by verifying nodes because thousands of copies would exhaust the heap
+ * @param verifiedNetmap null unless the node verifies signatures; thousands of copies would exhaust the heap
  */
 public record JoinedNode(
         Node node,
@@ -53,19 +51,10 @@ public record JoinedNode(
     private static final InstantSource CLOCK = InstantSource.system();
     private static final int MAX_ATTEMPTS = 20;
 
-    /**
-     * The delay between join attempts. All agents on a machine share a source address, and a manager limits concurrent
-     * joins per source.
-     */
+    /** The delay between join attempts, which fail when too many come from one source address at once. */
     private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /**
-     * Joins a new node and blocks until a manager has admitted it.
-     *
-     * @param managers the manager addresses, in the order to try them
-     * @param verifySignatures whether the node verifies netmap signatures
-     * @throws ControlException if the join is rejected or all attempts fail
-     */
+    /** Joins a new node, trying the managers in order. Throws {@link ControlException} if it is not admitted. */
     public static JoinedNode join(
             String name, String tokenText, List<String> managers, NodeEndpoints endpoints, boolean verifySignatures) {
         JoinToken token = JoinToken.parseUnverified(tokenText);
@@ -73,17 +62,11 @@ public record JoinedNode(
         ControlClient client = new ControlClient(TlsContexts.context(pinTrust), managers, null);
         KeyPair keys = KeyPairs.generateP256();
         RequestId requestId = new RequestId(UUID.randomUUID().toString());
+        NodeName nodeName = new NodeName(name);
+        NodeKeys nodeKeys = new NodeKeys(randomPublicKey(), randomPublicKey());
+        Bytes csr = Certificates.createCsr(keys);
         JoinResponse response = joinWithRetry(
-                client,
-                new JoinRequest(
-                        requestId,
-                        tokenText,
-                        Role.PEER,
-                        new NodeName(name),
-                        new NodeKeys(randomPublicKey(), randomPublicKey()),
-                        endpoints,
-                        null,
-                        Certificates.createCsr(keys)));
+                client, new JoinRequest(requestId, tokenText, Role.PEER, nodeName, nodeKeys, endpoints, null, csr));
         X509Certificate ca = pinTrust.pinnedCa();
         SignedNetmap netmap = response.signedNetmap();
         if (ca == null || netmap == null) {
@@ -103,19 +86,12 @@ public record JoinedNode(
                 verifySignatures ? verifier.verify(netmap, 1) : null);
     }
 
-    /**
-     * Sends a join request, retrying until a manager responds. Retries reuse the request ID; otherwise, after a lost
-     * response, the node name would already be taken.
-     */
     private static JoinResponse joinWithRetry(ControlClient client, JoinRequest request) {
+        // Retries reuse the request ID; otherwise the node name would be taken after a lost response.
+        String requestId = request.request().text();
         for (int attempt = 1; ; attempt++) {
             try {
-                return client.call(
-                        "POST",
-                        "/v1/join",
-                        request,
-                        JoinResponse.class,
-                        request.request().text());
+                return client.call("POST", "/v1/join", request, JoinResponse.class, requestId);
             } catch (ControlException e) {
                 if (e.isRejection() || attempt == MAX_ATTEMPTS) {
                     throw e;

@@ -1,17 +1,16 @@
 package io.wgfabric.scale.agents;
 
+import io.wgfabric.api.common.Bytes;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.core.crypto.CryptoException;
 import io.wgfabric.core.netmap.SignedNetmap;
 import io.wgfabric.core.netmap.SignedNetmapDelta;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.util.Base64;
 
 /**
- * The netmap version that a simulated agent reports when it subscribes to netmap updates. It is parsed without
- * verifying the signature, because one process cannot do the verification work of thousands of nodes.
+ * The version of a simulated agent's network configuration (netmap). It is parsed without verifying the signature,
+ * because one process cannot do the work of thousands of nodes.
  *
  * @param signer the signer's {@code x5t#S256}
  */
@@ -21,10 +20,7 @@ public record NetmapVersion(long epoch, long revision, String signer) {
     private static final String EPOCH_FIELD = "\"epoch\":";
     private static final String REVISION_FIELD = "\"revision\":";
 
-    /**
-     * The number of leading Base64 characters to decode to find a netmap's version. It is a multiple of four. The epoch
-     * and revision precede the member list.
-     */
+    /** The number of leading Base64 characters of a netmap that hold its epoch and revision; a multiple of four. */
     private static final int PREFIX_LENGTH = 400;
 
     static NetmapVersion of(SignedNetmap signed) {
@@ -65,13 +61,8 @@ public record NetmapVersion(long epoch, long revision, String signer) {
     }
 
     private static String thumbprint(String certificate) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256")
-                    .digest(Base64.getDecoder().decode(certificate));
-            return Base64.getUrlEncoder().withoutPadding().encodeToString(hash);
-        } catch (GeneralSecurityException e) {
-            throw new CryptoException("SHA-256 is not available", e);
-        }
+        byte[] hash = Bytes.sha256(Base64.getDecoder().decode(certificate)).toArray();
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(hash);
     }
 
     String toQueryString() {

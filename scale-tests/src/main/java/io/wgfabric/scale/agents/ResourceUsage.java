@@ -10,22 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * The CPU time and memory usage of a process, as reported by Linux.
- *
- * @param cpuTime the total CPU time of all threads, with 10 ms resolution
- * @param residentKib the current resident set size
- */
+/** The total CPU time (10 ms resolution) and resident set size of a Linux process. */
 public record ResourceUsage(Duration cpuTime, long residentKib) {
     private static final String RSS_PREFIX = "VmRSS:";
     private static final String TOTAL_PREFIX = "Total";
     private static final int JCMD_TIMEOUT_SECONDS = 30;
 
-    /**
-     * Reads the current usage of a process.
-     *
-     * @throws IOException if the process has exited
-     */
+    /** Reads the current usage of a process, or throws if it has exited. */
     public static ResourceUsage of(ProcessHandle process) throws IOException {
         Path status = Path.of("/proc", Long.toString(process.pid()), "status");
         long resident = Files.readAllLines(status).stream()
@@ -37,11 +28,6 @@ public record ResourceUsage(Duration cpuTime, long residentKib) {
         return new ResourceUsage(process.info().totalCpuDuration().orElse(Duration.ZERO), resident);
     }
 
-    /**
-     * Reads the current usage of each process.
-     *
-     * @throws IOException if any of them has exited
-     */
     public static List<ResourceUsage> of(List<ProcessHandle> processes) throws IOException {
         List<ResourceUsage> usages = new ArrayList<>();
         for (ProcessHandle process : processes) {
@@ -50,12 +36,7 @@ public record ResourceUsage(Duration cpuTime, long residentKib) {
         return usages;
     }
 
-    /**
-     * Returns the live heap size of a JVM. This triggers a garbage collection in that JVM.
-     *
-     * @param histogramFile the file to which the class histogram is written
-     * @throws IOException if the process has exited or {@code jcmd} is not available
-     */
+    /** Returns the live heap size of a JVM by writing a class histogram, which triggers a garbage collection. */
     public static long liveHeapKib(ProcessHandle process, Path histogramFile) throws IOException {
         Files.createDirectories(histogramFile.toAbsolutePath().getParent());
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();

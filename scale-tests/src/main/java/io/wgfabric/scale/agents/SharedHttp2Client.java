@@ -26,7 +26,6 @@ final class SharedHttp2Client implements AutoCloseable {
 
     private final HTTP2Client client;
 
-    /** Creates a client whose connections originate from the given local address. */
     SharedHttp2Client(String sourceAddress) {
         QueuedThreadPool threadPool = new QueuedThreadPool(THREADS);
         threadPool.setName("simulated-agents");
@@ -44,10 +43,7 @@ final class SharedHttp2Client implements AutoCloseable {
         }
     }
 
-    /**
-     * Suppresses Jetty's warning about disabled hostname verification. Cluster members are trusted regardless of
-     * hostname.
-     */
+    /** Suppresses Jetty's warning about disabled hostname verification, which cluster members do not use. */
     private static final class NoHostnameCheckSslContextFactory extends SslContextFactory.Client {
         @Override
         protected void checkConfiguration() {}
@@ -66,13 +62,7 @@ final class SharedHttp2Client implements AutoCloseable {
         return factory;
     }
 
-    /**
-     * Connects to a manager.
-     *
-     * @param manager {@code HOST:PORT}
-     * @param timeout the timeout for connecting, including the TLS handshake; a connection that completes later is
-     *     closed
-     */
+    /** Connects to a manager at {@code HOST:PORT}. A connection that completes after the timeout is closed. */
     CompletableFuture<Session> connect(String manager, SslContextFactory.Client factory, Duration timeout) {
         int colon = manager.lastIndexOf(':');
         InetSocketAddress address =
@@ -88,19 +78,11 @@ final class SharedHttp2Client implements AutoCloseable {
         return timedConnection;
     }
 
-    /**
-     * Closes a connection immediately. A graceful HTTP/2 shutdown would wait for open streams, and a watch stream never
-     * ends.
-     */
+    /** Closes a connection immediately, because a graceful shutdown would wait for streams that never end. */
     static void close(Session session) {
         ((HTTP2Session) session).getEndPoint().close();
     }
 
-    /**
-     * Builds the HEADERS frame of a request.
-     *
-     * @param endStream whether the request has no body
-     */
     static HeadersFrame request(String method, String manager, String path, HttpFields fields, boolean endStream) {
         HttpURI uri = HttpURI.from("https://" + manager + path);
         return new HeadersFrame(new MetaData.Request(method, uri, HttpVersion.HTTP_2, fields), null, endStream);

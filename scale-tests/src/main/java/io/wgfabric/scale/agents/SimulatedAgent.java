@@ -20,6 +20,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.http.MetaData;
@@ -36,10 +37,7 @@ import org.jspecify.annotations.Nullable;
  * ends or goes idle. Only some agents verify netmap signatures.
  */
 final class SimulatedAgent {
-    /**
-     * The timeout for connecting to a manager. This and the limits below match a real agent's. The extended connect
-     * timeout applies after a connection attempt has timed out.
-     */
+    // These timeouts and backoff limits match those of a real agent.
     private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1_500);
 
     private static final Duration EXTENDED_CONNECT_TIMEOUT = Duration.ofSeconds(8);
@@ -51,7 +49,6 @@ final class SimulatedAgent {
 
     private static final HttpFields JSON_HEADERS = HttpFields.build().put("Content-Type", "application/json");
 
-    /** A message of the netmap update stream that contains a full netmap. */
     private record FullNetmapMessage(
             String netmap, @Nullable List<String> deltas) {}
 
@@ -69,22 +66,17 @@ final class SimulatedAgent {
     private volatile @Nullable Runnable firstMessageCallback;
     private volatile boolean closed;
 
-    /** The text to look for in netmap updates, or null once received. This field and the next are guarded by this. */
+    /** The text to look for in netmap updates; null once received. This and the fields below are guarded by this. */
     private @Nullable String expectedText;
 
     private @Nullable Long receivedAtNanos;
 
-    /**
-     * The index of the manager that this agent currently uses. This field and the next three are guarded by
-     * {@code this}.
-     */
     private int managerIndex;
 
     private int failures;
     private boolean useExtendedTimeout;
     private long backoffMillis = MIN_BACKOFF_MILLIS;
 
-    /** Creates an agent that tries the managers in the given order. */
     SimulatedAgent(
             JoinedNode joinedNode,
             List<String> managers,
@@ -105,11 +97,7 @@ final class SimulatedAgent {
         return joinedNode;
     }
 
-    /**
-     * Opens the netmap update stream and starts sending heartbeats.
-     *
-     * @param onFirstMessage runs once, when the first watch message arrives
-     */
+    /** Opens the netmap update stream and starts sending heartbeats. */
     void start(Runnable onFirstMessage) {
         firstMessageCallback = onFirstMessage;
         connect();
@@ -126,7 +114,6 @@ final class SimulatedAgent {
         receivedAtNanos = null;
     }
 
-    /** Returns the time at which the expected update arrived, or null if it has not arrived yet. */
     synchronized @Nullable Long receivedAtNanos() {
         return receivedAtNanos;
     }
@@ -138,18 +125,12 @@ final class SimulatedAgent {
         counters.streamAttempts.increment();
         WatchConnection next = new WatchConnection(managers.get(managerIndex));
         connection = next;
-        var unused = httpClient
-                .connect(
-                        next.manager,
-                        sslContextFactory,
-                        useExtendedTimeout ? EXTENDED_CONNECT_TIMEOUT : CONNECT_TIMEOUT)
-                .whenComplete(next::onConnected);
+        Duration timeout = useExtendedTimeout ? EXTENDED_CONNECT_TIMEOUT : CONNECT_TIMEOUT;
+        var unused =
+                httpClient.connect(next.manager, sslContextFactory, timeout).whenComplete(next::onConnected);
     }
 
-    /**
-     * Handles a closed stream or a failed connection attempt. Tries the next manager immediately, and backs off after
-     * each full pass over the managers.
-     */
+    /** Reconnects after a disconnect or failed attempt, and backs off once every manager has been tried. */
     private synchronized void onDisconnected(WatchConnection source, boolean timedOut) {
         if (connection != source) {
             return;
@@ -176,7 +157,6 @@ final class SimulatedAgent {
         tasks.add(scheduler.schedule(this::connect, delayMillis, TimeUnit.MILLISECONDS));
     }
 
-    /** Closes the netmap update stream if the manager has crashed silently or is unresponsive. */
     private void checkTimeout() {
         WatchConnection current = connection;
         if (current != null && current.isTimedOut()) {
@@ -209,7 +189,6 @@ final class SimulatedAgent {
         return frame.getMetaData() instanceof MetaData.Response response && HttpStatus.isSuccess(response.getStatus());
     }
 
-    /** Counts a heartbeat response by its status and discards the body. */
     private final class HeartbeatResponseListener implements Stream.Listener {
         @Override
         public void onHeaders(Stream stream, HeadersFrame frame) {
@@ -225,11 +204,7 @@ final class SimulatedAgent {
         }
     }
 
-    private interface ChunkConsumer {
-        void accept(ByteBuffer bytes);
-    }
-
-    private static void drain(Stream stream, ChunkConsumer consumer) {
+    private static void drain(Stream stream, Consumer<ByteBuffer> consumer) {
         Stream.Data data = stream.readData();
         boolean endOfStream = false;
         while (data != null && !endOfStream) {
@@ -310,7 +285,6 @@ final class SimulatedAgent {
             lineBuffer.write(chunk, lineStart, chunk.length - lineStart);
         }
 
-        /** Disconnects from the manager when the stream ends, is reset or loses its connection. */
         @Override
         public void onClosed(Stream stream) {
             disconnect();
@@ -325,9 +299,6 @@ final class SimulatedAgent {
         }
     }
 
-    /**
-     * Handles one message of the netmap update stream. Ignores messages from a stream that has already been abandoned.
-     */
     private synchronized void onMessage(WatchConnection source, String line) {
         if (connection != source) {
             return;

@@ -21,14 +21,13 @@ import java.util.function.BooleanSupplier;
 
 /** Runs the simulated agents of a load test: joins them, submits changes and measures propagation latency. */
 final class SimulatedAgentFleet implements AutoCloseable {
-    /** The sampling interval for netmap signature checks: only every n-th agent verifies signatures. */
+    /** Only one in this many agents verifies netmap signatures. */
     private static final int VERIFY_ONE_IN = 50;
 
     private static final int FIRST_PORT = 20_000;
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final Duration COMMIT_TIMEOUT = Duration.ofMinutes(3);
 
-    /** The body of a request that updates a node's endpoints. */
     private record EndpointUpdateRequest(NodeEndpoints endpoints) {}
 
     private final List<String> managers;
@@ -59,11 +58,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
         return List.copyOf(agents);
     }
 
-    /**
-     * Joins {@code count} agents with bounded concurrency. Each opens its watch stream as soon as it has joined.
-     *
-     * @return the time until the last agent joined
-     */
+    /** Joins and starts {@code count} agents, and returns the time until the last one had joined. */
     Duration join(int count, String token, int concurrency, Duration timeout) throws InterruptedException {
         ExecutorService executor = Executors.newFixedThreadPool(concurrency, SimulatedAgentFleet::newDaemonThread);
         CountDownLatch firstMessages = new CountDownLatch(count);
@@ -108,10 +103,9 @@ final class SimulatedAgentFleet implements AutoCloseable {
     }
 
     /**
-     * Changes one agent's endpoints and makes all agents expect the resulting netmap update. Retries until the change
-     * is committed. Each call uses the next agent, because a node's endpoint changes are rate-limited.
+     * Changes one agent's endpoints and makes all agents expect the resulting netmap update. Each call uses the next
+     * agent, because endpoint changes are rate-limited.
      *
-     * @param ackLatency records the acknowledgment latency
      * @return the {@link System#nanoTime} just before the first request
      */
     long changeEndpoints(List<String> targetManagers, LatencySeries ackLatency) {
@@ -142,13 +136,7 @@ final class SimulatedAgentFleet implements AutoCloseable {
         }
     }
 
-    /**
-     * Waits until every agent has received the last change.
-     *
-     * @param series records each agent's propagation latency
-     * @param sinceNanos the start time for that latency
-     * @return the number of agents that did not receive the change before the timeout
-     */
+    /** Records how long the last endpoint change took to reach each agent, and returns how many agents missed it. */
     long awaitPropagation(LatencySeries series, long sinceNanos, Duration timeout) {
         List<SimulatedAgent> allAgents = agents();
         var unused = await(timeout, () -> allAgents.stream().allMatch(agent -> agent.receivedAtNanos() != null));

@@ -1,5 +1,7 @@
 package io.wgfabric.scale.bench;
 
+import static io.wgfabric.scale.bench.BenchmarkRun.median;
+
 import io.wgfabric.api.common.Role;
 import io.wgfabric.scale.agents.JoinedNode;
 import io.wgfabric.scale.agents.ResourceUsage;
@@ -23,7 +25,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 
 /**
  * Measures an agent's CPU time per joining node and its idle CPU usage at several mesh sizes. The agent is started with
@@ -34,27 +35,18 @@ public final class AgentCpuBenchmark {
     private static final int[] CLUSTER_SIZES = {10, 100, 1_000};
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    /**
-     * The number of cluster changes (joins or policy updates) in each measurement round. With their intervals, they
-     * span one period between full reconcile passes.
-     */
+    /** The number of joins or policy updates per round, enough to span one period between full reconcile passes. */
     private static final int CHANGES_PER_ROUND = 10;
 
     private static final Duration CHANGE_INTERVAL = Duration.ofMillis(500);
 
-    /**
-     * The time allowed for the agent to reach a steady state. It exceeds the agent's wait for a direct session plus its
-     * wait for a session with a hub, neither of which is ever established.
-     */
+    /** The time for the agent to give up on direct and relayed sessions, which simulated members never answer. */
     private static final Duration SETTLE_TIME = Duration.ofSeconds(25);
 
     private static final String INTERFACE = "wgf0";
     private static final String WIREGUARD = "wireguard-go";
 
-    /**
-     * The address that the agent advertises. Without one it would be treated as behind a NAT and would initiate
-     * handshakes with members that have no tunnel.
-     */
+    /** The agent's advertised address, without which it would assume a NAT and start handshakes with all members. */
     private static final String AGENT_ADDRESS = "198.19.255.254";
 
     /** Whether to measure policy updates that affect every peer instead of joins ({@code -Dbench.policies=true}). */
@@ -96,8 +88,7 @@ public final class AgentCpuBenchmark {
         try (BenchmarkRun run = BenchmarkRun.begin("following")) {
             List<String> jvmOptions =
                     List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError");
-            try (FabricCluster managers = FabricCluster.of(3, 0)
-                    .withEngine(FabricCluster.Engine.PROCESS)
+            try (FabricCluster managers = BenchmarkCluster.loopbackBuilder()
                     .withJvmOptions(jvmOptions)
                     .start()) {
                 new AgentCpuBenchmark(managers).measure(run);
@@ -122,23 +113,10 @@ public final class AgentCpuBenchmark {
 
     private void measure(BenchmarkRun run) throws Exception {
         Path data = run.workDirectory().resolve("peer");
-        Process agent = ExternalCommands.start(
-                Map.of(),
-                run.workDirectory().resolve("peer.log"),
-                List.of(
-                        launcher(),
-                        "peer",
-                        "join",
-                        "--token",
-                        token,
-                        "--name",
-                        "follower",
-                        "--data",
-                        data.toString(),
-                        "--interface",
-                        INTERFACE,
-                        "--advertise",
-                        AGENT_ADDRESS));
+        List<String> command = ExternalCommands.args(
+                List.of(launcher(), "peer", "join", "--token", token, "--name", "follower"),
+                List.of("--data", data, "--interface", INTERFACE, "--advertise", AGENT_ADDRESS));
+        Process agent = ExternalCommands.start(Map.of(), run.workDirectory().resolve("peer.log"), command);
         try {
             Await.until("the agent to create its interface", TIMEOUT, AgentCpuBenchmark::hasInterface);
             List<CpuSample> samples = new ArrayList<>();
@@ -160,9 +138,7 @@ public final class AgentCpuBenchmark {
                         format(sample.agentIdlePercent()) + " %",
                         format(sample.residentMib()));
             }
-            run.printTable(table);
-            BenchmarkRun.print("%s", run.describeMachine());
-            run.writeResults(new BenchmarkResult(run.describeMachine(), samples));
+            run.report(table, new BenchmarkResult(run.describeMachine(), samples));
         } finally {
             agent.destroyForcibly();
             var unused = ExternalCommands.run("ip", "link", "del", "dev", INTERFACE);
@@ -215,17 +191,13 @@ public final class AgentCpuBenchmark {
                 median(samples, CpuSample::residentMib));
     }
 
-    private static double median(List<CpuSample> samples, Function<CpuSample, Double> metric) {
-        return BenchmarkRun.median(samples.stream().map(metric).toList());
-    }
-
     private CpuSample measureRound(int size, int changes, ProcessHandle agent) throws Exception {
         ProcessHandle wireGuard = findWireGuardProcess();
-        sleep(SETTLE_TIME);
+        Thread.sleep(SETTLE_TIME.toMillis());
         Duration idleTime = Duration.ofSeconds(BenchmarkRun.intOption("seconds", 10));
         ResourceUsage agentBefore = ResourceUsage.of(agent);
         ResourceUsage wireGuardBefore = ResourceUsage.of(wireGuard);
-        sleep(idleTime);
+        Thread.sleep(idleTime.toMillis());
         double agentIdlePercent = ResourceUsage.of(agent).cpuPercentSince(agentBefore, idleTime);
         double wireGuardIdlePercent = ResourceUsage.of(wireGuard).cpuPercentSince(wireGuardBefore, idleTime);
         agentBefore = ResourceUsage.of(agent);
@@ -234,23 +206,13 @@ public final class AgentCpuBenchmark {
         for (int i = 0; i < changes; i++) {
             if (MEASURE_POLICY_UPDATES) {
                 policyCount++;
-                managers.restClient()
-                        .sendWithRetry(
-                                "PUT",
-                                "/v1/policy",
-                                Map.of(
-                                        "rules",
-                                        List.of(Map.of(
-                                                "from",
-                                                List.of("role:peer"),
-                                                "to",
-                                                List.of("*"),
-                                                "ports",
-                                                List.of("tcp/" + policyCount)))));
+                var rule = Map.of(
+                        "from", List.of("role:peer"), "to", List.of("*"), "ports", List.of("tcp/" + policyCount));
+                managers.restClient().sendWithRetry("PUT", "/v1/policy", Map.of("rules", List.of(rule)));
             } else {
                 join(members++);
             }
-            sleep(CHANGE_INTERVAL);
+            Thread.sleep(CHANGE_INTERVAL.toMillis());
         }
         Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
         ResourceUsage agentAfter = ResourceUsage.of(agent);
@@ -262,11 +224,6 @@ public final class AgentCpuBenchmark {
                         * millisPerPercent,
                 agentIdlePercent,
                 agentAfter.residentMib());
-    }
-
-    /** Sleeps to measure an idle period or to pace changes; there is no condition to wait for. */
-    private static void sleep(Duration duration) throws InterruptedException {
-        Thread.sleep(duration.toMillis());
     }
 
     private static ProcessHandle findWireGuardProcess() {

@@ -38,7 +38,6 @@ final class BenchmarkCluster implements AutoCloseable {
     private final Map<String, EtcdClient> etcdClients = new HashMap<>();
     private final boolean etcd;
 
-    /** Builds the command line of one member. */
     private interface CommandFactory {
         List<String> command(int index, Path dataDirectory, List<Address> addresses, BenchmarkCertificateAuthority ca);
     }
@@ -66,9 +65,7 @@ final class BenchmarkCluster implements AutoCloseable {
         return FabricCluster.of(DEFAULT_SIZE, 0).withEngine(FabricCluster.Engine.PROCESS);
     }
 
-    /**
-     * Starts a cluster whose members run the given main class and serve clients through a {@link BenchmarkRpcServer}.
-     */
+    /** Starts a cluster whose members run {@code mainClass} and serve clients with a {@link BenchmarkRpcServer}. */
     static BenchmarkCluster start(BenchmarkRun run, FabricCluster.Builder builder, Class<?> mainClass)
             throws IOException {
         BenchmarkCluster members = new BenchmarkCluster(run, builder, false, (index, dataDirectory, addresses, ca) -> {
@@ -158,17 +155,13 @@ final class BenchmarkCluster implements AutoCloseable {
         return cluster.managers().get(index);
     }
 
-    /** Returns each member's client address as {@code HOST:PORT}. */
     List<String> clientAddresses() {
         return cluster.managers().stream()
                 .map(node -> node.address() + ":" + CLIENT_PORT)
                 .toList();
     }
 
-    /**
-     * Waits for a leader and returns its client address. For etcd, also waits until all members know the leader. Works
-     * only for clusters of local processes.
-     */
+    /** Waits for a leader and returns its client address. Works only for clusters of local processes. */
     String leaderAddress() {
         Await.until(
                 "all etcd members to know the leader",

@@ -63,10 +63,7 @@ public final class BenchmarkResultDiff {
         return metrics;
     }
 
-    /**
-     * Collects numeric values by metric name. Objects in an array are distinguished by their string fields, such as the
-     * system name.
-     */
+    /** Collects numeric JSON values by metric name. Objects in an array are told apart by their string fields. */
     private static void collect(String path, JsonNode node, Map<String, List<Double>> metrics) {
         if (node.isNumber()) {
             metrics.computeIfAbsent(path, name -> new ArrayList<>()).add(node.doubleValue());

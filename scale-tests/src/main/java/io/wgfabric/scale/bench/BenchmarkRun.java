@@ -3,18 +3,17 @@ package io.wgfabric.scale.bench;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.scale.report.HtmlTablePage;
 import io.wgfabric.scale.report.MarkdownTable;
+import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import java.util.stream.Stream;
 
 /** One run of a benchmark: its working directory under {@code target}, its console output and its result files. */
 final class BenchmarkRun implements AutoCloseable {
@@ -33,10 +32,7 @@ final class BenchmarkRun implements AutoCloseable {
         this.workDirectory = workDirectory;
     }
 
-    /**
-     * Starts a run that writes its results to the directory named by {@code -Dbench.out} (default
-     * {@code target/bench}).
-     */
+    /** Starts a benchmark run that writes to the directory {@code -Dbench.out} (default {@code target/bench}). */
     static BenchmarkRun begin(String name) throws IOException {
         GRPC_LOGGER.setLevel(Level.WARNING);
         Path resultDirectory =
@@ -55,7 +51,11 @@ final class BenchmarkRun implements AutoCloseable {
 
     @SuppressWarnings("SystemOut") // benchmarks report to the console
     static void print(String format, Object... arguments) {
-        System.out.println(String.format(Locale.ROOT, format, arguments));
+        System.out.println(format(format, arguments));
+    }
+
+    static String format(String format, Object... arguments) {
+        return String.format(Locale.ROOT, format, arguments);
     }
 
     /** Records and returns the system load average. Call this with each measurement. */
@@ -71,16 +71,12 @@ final class BenchmarkRun implements AutoCloseable {
         return load;
     }
 
-    /** Describes the machine and its load average during the run. */
     String describeMachine() {
-        return String.format(
-                Locale.ROOT,
-                "%d cores, Java %s, load average %.1f to %.1f (median %.1f)",
-                Runtime.getRuntime().availableProcessors(),
-                System.getProperty("java.version"),
-                loadAverages.stream().mapToDouble(load -> load).min().orElse(0),
-                loadAverages.stream().mapToDouble(load -> load).max().orElse(0),
-                median(loadAverages));
+        String format = "%d cores, Java %s, load average %.1f to %.1f (median %.1f)";
+        int cores = Runtime.getRuntime().availableProcessors();
+        double min = loadAverages.stream().min(Double::compare).orElse(0.0);
+        double max = loadAverages.stream().max(Double::compare).orElse(0.0);
+        return format(format, cores, System.getProperty("java.version"), min, max, median(loadAverages));
     }
 
     /** Returns the median, or NaN if the collection is empty. */
@@ -94,6 +90,14 @@ final class BenchmarkRun implements AutoCloseable {
         return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
     }
 
+    static <T> double median(List<T> samples, Function<T, Double> metric) {
+        return median(samples.stream().map(metric).toList());
+    }
+
+    static double min(Collection<? extends Number> numbers) {
+        return numbers.stream().mapToDouble(Number::doubleValue).min().orElse(Double.NaN);
+    }
+
     static double max(Collection<? extends Number> numbers) {
         return numbers.stream().mapToDouble(Number::doubleValue).max().orElse(Double.NaN);
     }
@@ -102,6 +106,13 @@ final class BenchmarkRun implements AutoCloseable {
     void printTable(MarkdownTable table) {
         print("%n%s", table);
         tables.add(table.rows());
+    }
+
+    /** Prints the result table and a description of the machine, then writes the result files. */
+    void report(MarkdownTable table, Object result) throws IOException {
+        printTable(table);
+        print("%s", describeMachine());
+        writeResults(result);
     }
 
     /** Writes the full result as JSON and the printed tables as an HTML report. */
@@ -116,15 +127,8 @@ final class BenchmarkRun implements AutoCloseable {
     /** Deletes the working directory with the members' data and logs, unless {@code -Dbench.keep=true} is set. */
     @Override
     public void close() {
-        if (Boolean.getBoolean("bench.keep")) {
-            return;
-        }
-        try (Stream<Path> paths = Files.walk(workDirectory)) {
-            for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(path);
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        if (!Boolean.getBoolean("bench.keep")) {
+            TestFiles.deleteRecursively(workDirectory);
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.wgfabric.scale.bench;
 
+import static io.wgfabric.scale.bench.TunnelThroughputBenchmark.measureBitsPerSecond;
+
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.report.MarkdownTable;
@@ -11,14 +13,15 @@ import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.io.IOException;
+import java.net.URL;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -138,28 +141,19 @@ public final class BuildComparisonBenchmark {
     private void measureCommands(String build, FabricNode manager) {
         String launcher = launchers.getOrDefault(build, "");
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-        Path classes = Path.of(HelloWorld.class
-                .getProtectionDomain()
-                .getCodeSource()
-                .getLocation()
-                .getPath());
-        recordSample(
-                "hello-world JVM, CPU ms",
-                build,
-                commandCpuMillis(manager, java, "-cp", classes, HelloWorld.class.getName()));
+        URL location = HelloWorld.class.getProtectionDomain().getCodeSource().getLocation();
+        Path classes = Path.of(location.getPath());
+        double helloMillis = commandCpuMillis(manager, java, "-cp", classes, HelloWorld.class.getName());
+        recordSample("hello-world JVM, CPU ms", build, helloMillis);
         manager.runCli("status");
         double cpuBefore = cpuMillis(manager);
         recordSample(
                 "'fabric status' on a manager, client CPU ms", build, commandCpuMillis(manager, launcher, "status"));
-        recordSample(
-                "'fabric status' on a manager, manager CPU ms",
-                build,
-                (cpuMillis(manager) - cpuBefore) / COMMAND_REPETITIONS);
+        double managerMillis = (cpuMillis(manager) - cpuBefore) / COMMAND_REPETITIONS;
+        recordSample("'fabric status' on a manager, manager CPU ms", build, managerMillis);
         Path operatorFile = manager.local().dataDirectory().resolve("operator.json");
-        recordSample(
-                "'fabric status --context FILE', client CPU ms",
-                build,
-                commandCpuMillis(manager, launcher, "status", "--context", operatorFile));
+        double contextMillis = commandCpuMillis(manager, launcher, "status", "--context", operatorFile);
+        recordSample("'fabric status --context FILE', client CPU ms", build, contextMillis);
         recordSample("--version", build, commandCpuMillis(manager, launcher, "--version"));
         recordSample("--help", build, commandCpuMillis(manager, launcher, "--help"));
     }
@@ -169,11 +163,10 @@ public final class BuildComparisonBenchmark {
                 "env", "FABRIC_BUILD=never", "bash", "-c", TIMING_SCRIPT, "bash", ExternalCommands.args(command));
         String seconds =
                 node.runChecked(timedCommand.toArray(String[]::new)).out().strip();
-        return Stream.of(seconds.split(" ", -1))
-                        .mapToDouble(Double::parseDouble)
-                        .sum()
-                * 1000
-                / COMMAND_REPETITIONS;
+        double total = Stream.of(seconds.split(" ", -1))
+                .mapToDouble(Double::parseDouble)
+                .sum();
+        return total * 1000 / COMMAND_REPETITIONS;
     }
 
     private FabricNode measureStartup(String build, FabricCluster fabric) {
@@ -201,7 +194,7 @@ public final class BuildComparisonBenchmark {
             recordSample(
                     "TCP throughput, direct, Mbit/s",
                     build,
-                    TunnelThroughputBenchmark.measureBitsPerSecond(sender.host(), receiver.v4(), 2) / 1e6);
+                    measureBitsPerSecond(sender.host(), receiver.v4(), 2) / 1e6);
             receiver.processUsage().stream()
                     .filter(process -> process.name().startsWith("wireguard"))
                     .forEach(process -> recordSample(
@@ -212,7 +205,7 @@ public final class BuildComparisonBenchmark {
             recordSample(
                     "TCP throughput, via a hub, Mbit/s",
                     build,
-                    TunnelThroughputBenchmark.measureBitsPerSecond(sender.host(), receiver.v4(), 2) / 1e6);
+                    measureBitsPerSecond(sender.host(), receiver.v4(), 2) / 1e6);
         } finally {
             server.destroyForcibly();
         }
@@ -233,17 +226,12 @@ public final class BuildComparisonBenchmark {
         peers.forEach(peer -> peer.launch(token));
         Address target = fabric.manager().v4();
         peers.forEach(peer -> peer.machine().awaitPing(target));
-        recordSample(
-                "time to complete " + LARGE_CLUSTER_PEERS + " concurrent joins, s",
-                build,
-                Durations.since(startNanos).toNanos() / 1e9);
-        recordSample(
-                "manager CPU time per join, ms",
-                build,
-                (totalCpuMillis(fabric.managers()) - cpuBefore) / LARGE_CLUSTER_PEERS);
+        double seconds = Durations.since(startNanos).toNanos() / 1e9;
+        recordSample("time to complete " + LARGE_CLUSTER_PEERS + " concurrent joins, s", build, seconds);
+        double cpuMillis = totalCpuMillis(fabric.managers()) - cpuBefore;
+        recordSample("manager CPU time per join, ms", build, cpuMillis / LARGE_CLUSTER_PEERS);
     }
 
-    /** Takes one idle CPU sample of all clusters over the same interval. */
     private void measureIdleCpu(
             Map<String, FabricCluster> smallClusters, Map<String, FabricCluster> largeClusters, BenchmarkCluster etcd) {
         record NodeGroup(String metric, String build, List<FabricNode> nodes, double cpuBefore) {
@@ -252,9 +240,7 @@ public final class BuildComparisonBenchmark {
             }
         }
         List<NodeGroup> groups = new ArrayList<>();
-        List<FabricNode> members = IntStream.range(0, BenchmarkCluster.DEFAULT_SIZE)
-                .mapToObj(etcd::node)
-                .toList();
+        List<FabricNode> members = etcd.cluster.managers();
         long startNanos = System.nanoTime();
         largeClusters.forEach((build, fabric) -> groups.add(new NodeGroup(
                 "idle agent with " + LARGE_CLUSTER_PEERS + " peers, CPU %",
@@ -266,13 +252,11 @@ public final class BuildComparisonBenchmark {
         Await.sleep(Duration.ofSeconds(15));
         double elapsedMillis = Durations.since(startNanos).toNanos() / 1e6;
         for (NodeGroup group : groups) {
+            double cpuMillis = totalCpuMillis(group.nodes()) - group.cpuBefore();
             recordSample(
                     group.metric(),
                     group.build(),
-                    100
-                            * (totalCpuMillis(group.nodes()) - group.cpuBefore())
-                            / group.nodes().size()
-                            / elapsedMillis);
+                    100 * cpuMillis / group.nodes().size() / elapsedMillis);
         }
     }
 
@@ -285,10 +269,7 @@ public final class BuildComparisonBenchmark {
         String stat =
                 TestFiles.read(Path.of("/proc", Long.toString(node.machine().pid()), "stat"), 0);
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-        return IntStream.range(11, 15)
-                        .mapToLong(field -> Long.parseLong(fields[field]))
-                        .sum()
-                * 10.0;
+        return 10.0 * Arrays.stream(fields, 11, 15).mapToLong(Long::parseLong).sum();
     }
 
     private void report(BenchmarkRun run) throws IOException {
@@ -298,9 +279,7 @@ public final class BuildComparisonBenchmark {
             double baseline = BenchmarkRun.median(builds.getOrDefault(BASELINE, List.of()));
             table.addRow(metric, format(current), format(baseline), format(current / baseline));
         });
-        run.printTable(table);
-        BenchmarkRun.print("%s", run.describeMachine());
-        run.writeResults(new BenchmarkResult(run.describeMachine(), samples));
+        run.report(table, new BenchmarkResult(run.describeMachine(), samples));
     }
 
     private static String format(double value) {

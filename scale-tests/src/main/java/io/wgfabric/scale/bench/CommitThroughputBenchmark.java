@@ -1,5 +1,7 @@
 package io.wgfabric.scale.bench;
 
+import static io.wgfabric.scale.bench.BenchmarkCluster.loopbackBuilder;
+
 import io.wgfabric.scale.bench.member.FabricRaftMemberMain;
 import io.wgfabric.scale.bench.member.UpstreamRaftMemberMain;
 import java.util.List;
@@ -19,39 +21,26 @@ public final class CommitThroughputBenchmark {
 
     private CommitThroughputBenchmark() {}
 
-    /** The contents of the result file. */
-    record BenchmarkResult(
-            String machine,
-            String etcdVersion,
-            int seconds,
-            List<InterleavedBenchmarkRunner.ThroughputSample> samples) {}
-
-    /**
-     * Runs the benchmark. {@code -Dbench.rounds}, {@code -Dbench.seconds} and {@code -Dbench.warmup} (seconds) set its
-     * duration.
-     */
+    /** Runs the benchmark. Options: {@code -Dbench.rounds}, {@code -Dbench.seconds}, {@code -Dbench.warmup}. */
     public static void main(String[] arguments) throws Exception {
         int seconds = BenchmarkRun.intOption("seconds", 10);
-        try (BenchmarkRun run = BenchmarkRun.begin("commits")) {
-            try (BenchmarkCluster fabric = BenchmarkCluster.start(
-                            run, BenchmarkCluster.loopbackBuilder(), FabricRaftMemberMain.class);
-                    BenchmarkCluster upstream = BenchmarkCluster.start(
-                            run, BenchmarkCluster.loopbackBuilder(), UpstreamRaftMemberMain.class);
-                    BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, BenchmarkCluster.loopbackBuilder());
-                    InterleavedBenchmarkRunner runner = new InterleavedBenchmarkRunner(run, List.of(1, 64))) {
-                runner.addSystem("fabric", "front", fabric.leaderAddress());
-                runner.addSystem(UPSTREAM, "front", upstream.leaderAddress());
-                runner.addSystem(ETCD, "etcd", etcd.leaderAddress());
-                runner.measure(BenchmarkRun.intOption("rounds", 5), seconds, BenchmarkRun.intOption("warmup", 10));
-                run.printTable(runner.table("commits", List.of(UPSTREAM, ETCD)));
-                BenchmarkRun.print(
-                        "Medians of %d s rounds, measured in interleaved 2 s slices; ratios"
-                                + " are medians of per-round ratios. With fsync, mutual TLS between"
-                                + " members and plaintext loopback to the client. %s",
-                        seconds, run.describeMachine());
-                run.writeResults(new BenchmarkResult(
-                        run.describeMachine(), BenchmarkCluster.etcdVersion(), seconds, runner.samples()));
-            }
+        try (BenchmarkRun run = BenchmarkRun.begin("commits");
+                BenchmarkCluster fabric = BenchmarkCluster.start(run, loopbackBuilder(), FabricRaftMemberMain.class);
+                BenchmarkCluster upstream =
+                        BenchmarkCluster.start(run, loopbackBuilder(), UpstreamRaftMemberMain.class);
+                BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, loopbackBuilder());
+                InterleavedBenchmarkRunner runner = new InterleavedBenchmarkRunner(run, List.of(1, 64))) {
+            runner.addSystem("fabric", "front", fabric.leaderAddress());
+            runner.addSystem(UPSTREAM, "front", upstream.leaderAddress());
+            runner.addSystem(ETCD, "etcd", etcd.leaderAddress());
+            runner.measure(BenchmarkRun.intOption("rounds", 5), seconds, BenchmarkRun.intOption("warmup", 10));
+            run.printTable(runner.table("commits", List.of(UPSTREAM, ETCD)));
+            BenchmarkRun.print(
+                    "Medians of %d s rounds, measured in interleaved 2 s slices;"
+                            + " ratios are medians of per-round ratios. With fsync, mutual TLS between members"
+                            + " and plaintext loopback to the client. %s",
+                    seconds, run.describeMachine());
+            runner.writeResults(seconds);
         }
     }
 }

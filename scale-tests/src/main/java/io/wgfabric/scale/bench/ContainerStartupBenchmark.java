@@ -6,7 +6,6 @@ import io.wgfabric.simulation.machine.Durations;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Function;
 
 /**
@@ -19,10 +18,7 @@ public final class ContainerStartupBenchmark {
 
     private ContainerStartupBenchmark() {}
 
-    /**
-     * The result of one cluster start with the given image tag. The memory usage is the median of the first five
-     * agents.
-     */
+    /** The startup time of one container cluster and the median memory usage of its first five agents. */
     record RoundResult(String tag, double seconds, double agentMib) {}
 
     record BenchmarkResult(String machine, List<RoundResult> rounds) {}
@@ -47,9 +43,7 @@ public final class ContainerStartupBenchmark {
                         rounds.stream().filter(round -> round.tag().equals(tag)).toList();
                 table.addRow(tag, median(tagRounds, RoundResult::seconds), median(tagRounds, RoundResult::agentMib));
             }
-            run.printTable(table);
-            BenchmarkRun.print("%s", run.describeMachine());
-            run.writeResults(new BenchmarkResult(run.describeMachine(), rounds));
+            run.report(table, new BenchmarkResult(run.describeMachine(), rounds));
         }
     }
 
@@ -74,9 +68,6 @@ public final class ContainerStartupBenchmark {
     }
 
     private static String median(List<RoundResult> rounds, Function<RoundResult, Double> metric) {
-        return String.format(
-                Locale.ROOT,
-                "%.1f",
-                BenchmarkRun.median(rounds.stream().map(metric).toList()));
+        return BenchmarkRun.format("%.1f", BenchmarkRun.median(rounds, metric));
     }
 }

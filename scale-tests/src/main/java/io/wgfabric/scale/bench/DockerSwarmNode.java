@@ -11,13 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** A dedicated Docker engine on a test host that acts as a swarm node and runs no containers. */
 final class DockerSwarmNode implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    /** The default swarm management port. */
-    private static final int PORT = 2377;
+    private static final int SWARM_PORT = 2377;
 
     private final NamespaceHost host;
     private final Path socket;
@@ -30,9 +30,7 @@ final class DockerSwarmNode implements AutoCloseable {
     }
 
     static boolean isAvailable() {
-        return ExternalCommands.isInstalled("dockerd")
-                && ExternalCommands.isInstalled("containerd")
-                && ExternalCommands.isInstalled("docker");
+        return Stream.of("dockerd", "containerd", "docker").allMatch(ExternalCommands::isInstalled);
     }
 
     /**
@@ -42,20 +40,17 @@ final class DockerSwarmNode implements AutoCloseable {
      */
     static DockerSwarmNode start(NamespaceHost host, Path directory, Path log) throws IOException {
         Path socket = directory.resolve("docker.sock");
-        Process process = host.spawn(
-                Map.of(),
-                log,
-                List.of(
-                        "nsenter",
-                        "--mount=/proc/" + ProcessHandle.current().pid() + "/ns/mnt",
-                        "dockerd",
-                        "--data-root=" + directory.resolve("data"),
-                        "--exec-root=" + directory.resolve("exec"),
-                        "--pidfile=" + directory.resolve("pid"),
-                        "--host=unix://" + socket,
-                        "--bridge=none",
-                        "--iptables=false"));
-        DockerSwarmNode engine = new DockerSwarmNode(host, socket, process);
+        List<String> command = List.of(
+                "nsenter",
+                "--mount=/proc/" + ProcessHandle.current().pid() + "/ns/mnt",
+                "dockerd",
+                "--data-root=" + directory.resolve("data"),
+                "--exec-root=" + directory.resolve("exec"),
+                "--pidfile=" + directory.resolve("pid"),
+                "--host=unix://" + socket,
+                "--bridge=none",
+                "--iptables=false");
+        DockerSwarmNode engine = new DockerSwarmNode(host, socket, host.spawn(Map.of(), log, command));
         Await.until(
                 "the Docker engine on " + host + " to start",
                 TIMEOUT,
@@ -86,20 +81,14 @@ final class DockerSwarmNode implements AutoCloseable {
 
     /** Joins a swarm and waits until its manager reports this node as ready. */
     void join(DockerSwarmNode manager, String token) {
-        runChecked(
-                "swarm",
-                "join",
-                "--token=" + token,
-                "--advertise-addr=" + host.address(),
-                manager.host.address() + ":" + PORT);
+        String managerAddress = manager.host.address() + ":" + SWARM_PORT;
+        runChecked("swarm", "join", "--token=" + token, "--advertise-addr=" + host.address(), managerAddress);
         String id = runChecked("info", "--format={{.Swarm.NodeID}}");
-        Await.until(
-                "swarm node " + host + " to become ready",
-                TIMEOUT,
-                () -> manager.run("node", "inspect", "--format={{.Status.State}}", id)
-                        .out()
-                        .strip()
-                        .equals("ready"));
+        Await.until("swarm node " + host + " to become ready", TIMEOUT, () -> {
+            String state = manager.run("node", "inspect", "--format={{.Status.State}}", id)
+                    .out();
+            return state.strip().equals("ready");
+        });
     }
 
     void leave() {

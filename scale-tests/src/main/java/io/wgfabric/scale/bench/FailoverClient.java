@@ -85,10 +85,7 @@ interface FailoverClient {
         }
     }
 
-    /**
-     * Puts one value into etcd with each request. Attempts time out because etcd can lose a request that a follower
-     * forwarded to a dead leader.
-     */
+    /** Puts one value into etcd per request, with a timeout because a follower may forward it to a dead leader. */
     final class EtcdFailoverClient implements FailoverClient {
         private static final long ATTEMPT_TIMEOUT_MILLIS = 250;
 

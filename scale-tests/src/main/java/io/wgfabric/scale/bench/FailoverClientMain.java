@@ -26,11 +26,7 @@ public final class FailoverClientMain {
         this.out = out;
     }
 
-    /**
-     * Runs the client until standard input is closed.
-     *
-     * @param arguments {@code join TOKEN}, or {@code put} followed by etcd addresses
-     */
+    /** Runs the client. The arguments are {@code join TOKEN}, or {@code put} followed by etcd addresses. */
     public static void main(String[] arguments) throws IOException {
         List<String> clientArguments = Arrays.asList(arguments).subList(1, arguments.length);
         FailoverClient failoverClient = arguments[0].equals("join")

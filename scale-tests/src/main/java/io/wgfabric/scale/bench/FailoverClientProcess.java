@@ -4,8 +4,6 @@ import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -21,22 +19,20 @@ final class FailoverClientProcess implements AutoCloseable {
 
     private FailoverClientProcess(Process process) {
         this.process = process;
-        this.out = new OutputStreamWriter(process.getOutputStream(), StandardCharsets.UTF_8);
+        this.out = process.outputWriter(StandardCharsets.UTF_8);
         Thread readerThread = new Thread(this::readAcks, "acknowledgements");
         readerThread.setDaemon(true);
         readerThread.start();
     }
 
     static FailoverClientProcess start(Path log, List<String> arguments) throws IOException {
-        return new FailoverClientProcess(ExternalCommands.startPiped(
-                Map.of(),
-                log,
-                JvmCommands.forMainClass(List.of("-Xms128m", "-Xmx256m"), FailoverClientMain.class, arguments)));
+        List<String> command =
+                JvmCommands.forMainClass(List.of("-Xms128m", "-Xmx256m"), FailoverClientMain.class, arguments);
+        return new FailoverClientProcess(ExternalCommands.startPiped(Map.of(), log, command));
     }
 
     private void readAcks() {
-        try (BufferedReader in =
-                new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
+        try (BufferedReader in = process.inputReader(StandardCharsets.UTF_8)) {
             for (String line = in.readLine(); line != null; line = in.readLine()) {
                 recordAck(Long.parseLong(line));
             }
@@ -77,7 +73,6 @@ final class FailoverClientProcess implements AutoCloseable {
         return maxGap / 1e6;
     }
 
-    /** Returns the median gap between consecutive acknowledgments. */
     synchronized double medianGapMillis() {
         List<Long> gaps = new ArrayList<>();
         for (int i = 1; i < ackTimes.size(); i++) {

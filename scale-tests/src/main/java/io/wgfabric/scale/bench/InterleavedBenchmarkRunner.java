@@ -1,11 +1,14 @@
 package io.wgfabric.scale.bench;
 
+import static io.wgfabric.scale.bench.BenchmarkRun.format;
+import static io.wgfabric.scale.bench.BenchmarkRun.median;
+
 import io.wgfabric.scale.report.MarkdownTable;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 
@@ -32,7 +35,8 @@ final class InterleavedBenchmarkRunner implements AutoCloseable {
             long failed,
             double loadAverage) {}
 
-    /** Creates a runner that measures each of the given numbers of in-flight requests in every round. */
+    record BenchmarkResult(String machine, String etcdVersion, int seconds, List<ThroughputSample> samples) {}
+
     InterleavedBenchmarkRunner(BenchmarkRun run, List<Integer> concurrencyLevels) {
         this.run = run;
         this.concurrencyLevels = List.copyOf(concurrencyLevels);
@@ -40,12 +44,10 @@ final class InterleavedBenchmarkRunner implements AutoCloseable {
 
     /** Starts a load generator for a system. See {@link LoadGeneratorMain#main} for the arguments. */
     void addSystem(String system, String... arguments) throws IOException {
-        generators.put(
-                system,
-                LoadGeneratorProcess.start(run.workDirectory().resolve(system + "-client.log"), List.of(arguments)));
+        Path log = run.workDirectory().resolve(system + "-client.log");
+        generators.put(system, LoadGeneratorProcess.start(log, List.of(arguments)));
     }
 
-    /** Warms up each system for the given time, then runs the measurement rounds. */
     void measure(int rounds, int seconds, int warmupSeconds) throws IOException {
         for (LoadGeneratorProcess generator : generators.values()) {
             for (int concurrency : concurrencyLevels) {
@@ -99,12 +101,7 @@ final class InterleavedBenchmarkRunner implements AutoCloseable {
         return Objects.requireNonNull(generators.get(system));
     }
 
-    /**
-     * Returns a table of the medians across rounds.
-     *
-     * @param unit the name of the counted operations, in the plural
-     * @param baselines the systems relative to which throughput ratios are shown
-     */
+    /** Returns a table of each system's median throughput and latency, and its ratio to each baseline system. */
     MarkdownTable table(String unit, List<String> baselines) {
         List<String> headings = new ArrayList<>(
                 List.of("system", "in flight", unit + "/s", "min", "max", "p50 ms", "p99 ms", "failed"));
@@ -123,19 +120,11 @@ final class InterleavedBenchmarkRunner implements AutoCloseable {
         List<String> cells = new ArrayList<>(List.of(
                 system,
                 Integer.toString(concurrency),
-                format("%.0f", BenchmarkRun.median(rates)),
-                format("%.0f", rates.stream().mapToDouble(rate -> rate).min().orElse(0)),
+                format("%.0f", median(rates)),
+                format("%.0f", BenchmarkRun.min(rates)),
                 format("%.0f", BenchmarkRun.max(rates)),
-                format(
-                        "%.2f",
-                        BenchmarkRun.median(systemSamples.stream()
-                                .map(ThroughputSample::p50Millis)
-                                .toList())),
-                format(
-                        "%.2f",
-                        BenchmarkRun.median(systemSamples.stream()
-                                .map(ThroughputSample::p99Millis)
-                                .toList())),
+                format("%.2f", median(systemSamples, ThroughputSample::p50Millis)),
+                format("%.2f", median(systemSamples, ThroughputSample::p99Millis)),
                 Long.toString(systemSamples.stream()
                         .mapToLong(ThroughputSample::failed)
                         .sum())));
@@ -144,8 +133,8 @@ final class InterleavedBenchmarkRunner implements AutoCloseable {
         return cells.toArray(String[]::new);
     }
 
-    List<ThroughputSample> samples() {
-        return List.copyOf(samples);
+    void writeResults(int seconds) throws IOException {
+        run.writeResults(new BenchmarkResult(run.describeMachine(), BenchmarkCluster.etcdVersion(), seconds, samples));
     }
 
     private List<ThroughputSample> samplesOf(String system, int concurrency) {
@@ -160,11 +149,7 @@ final class InterleavedBenchmarkRunner implements AutoCloseable {
             ratios.add(
                     systemSamples.get(i).opsPerSecond() / baselineSamples.get(i).opsPerSecond());
         }
-        return BenchmarkRun.median(ratios);
-    }
-
-    private static String format(String format, double value) {
-        return String.format(Locale.ROOT, format, value);
+        return median(ratios);
     }
 
     @Override

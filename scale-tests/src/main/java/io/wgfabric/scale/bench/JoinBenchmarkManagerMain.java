@@ -43,11 +43,7 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
         this.token = token;
     }
 
-    /**
-     * Starts the manager.
-     *
-     * @param arguments see {@link BenchmarkMemberConfig#toArguments}
-     */
+    /** Starts the manager with the arguments from {@link BenchmarkMemberConfig#toArguments}. */
     public static void main(String[] arguments) throws Exception {
         BenchmarkMemberConfig config = BenchmarkMemberConfig.parse(arguments);
         List<String> members = config.peers().stream()
@@ -66,14 +62,12 @@ public final class JoinBenchmarkManagerMain implements BenchmarkRpcServer.LogBac
         server.start();
         EmbeddedFabric fabric = manager.ready().join();
         RequestId requestId = new RequestId(config.id());
+        CreateTokenRequest request = CreateTokenRequest.builder()
+                .unlimited()
+                .ttl(Duration.ofHours(6))
+                .build();
         String token = fabric.tokens()
-                .issue(
-                        ACTOR,
-                        requestId,
-                        CreateTokenRequest.builder()
-                                .unlimited()
-                                .ttl(Duration.ofHours(6))
-                                .build())
+                .issue(ACTOR, requestId, request)
                 .toCompletableFuture()
                 .join()
                 .text();

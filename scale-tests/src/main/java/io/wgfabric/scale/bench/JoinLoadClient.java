@@ -33,15 +33,13 @@ final class JoinLoadClient implements BenchmarkWriteClient {
 
     private final JoinRequestGenerator generator;
     private final Function<JoinRequest, CompletableFuture<?>> transport;
-    private final AutoCloseable resource;
+    private final Runnable onClose;
 
     private JoinLoadClient(
-            JoinRequestGenerator generator,
-            Function<JoinRequest, CompletableFuture<?>> transport,
-            AutoCloseable resource) {
+            JoinRequestGenerator generator, Function<JoinRequest, CompletableFuture<?>> transport, Runnable onClose) {
         this.generator = generator;
         this.transport = transport;
-        this.resource = resource;
+        this.onClose = onClose;
     }
 
     private static SSLContext pinnedSslContext(String token) {
@@ -58,29 +56,24 @@ final class JoinLoadClient implements BenchmarkWriteClient {
                 .connectTimeout(Duration.ofSeconds(5))
                 .build();
         URI uri = URI.create("https://" + address + "/v1/join");
-        return new JoinLoadClient(
-                new JoinRequestGenerator(token),
-                request -> client.sendAsync(
-                                HttpRequest.newBuilder(uri)
-                                        .header("Content-Type", "application/json")
-                                        .header(
-                                                "Idempotency-Key",
-                                                request.request().text())
-                                        .POST(HttpRequest.BodyPublishers.ofByteArray(toJson(request)))
-                                        .build(),
-                                HttpResponse.BodyHandlers.ofByteArray())
-                        .thenAccept(response -> {
-                            if (response.statusCode() != HTTP_OK) {
-                                throw new IllegalStateException(
-                                        "join failed with HTTP status " + response.statusCode());
-                            }
-                        }),
-                () -> {});
+        Function<JoinRequest, CompletableFuture<?>> transport = join -> {
+            String requestId = join.request().text();
+            HttpRequest request = HttpRequest.newBuilder(uri)
+                    .header("Content-Type", "application/json")
+                    .header("Idempotency-Key", requestId)
+                    .POST(HttpRequest.BodyPublishers.ofByteArray(toJson(join)))
+                    .build();
+            return client.sendAsync(request, HttpResponse.BodyHandlers.ofByteArray())
+                    .thenAccept(response -> {
+                        if (response.statusCode() != HTTP_OK) {
+                            throw new IllegalStateException("join failed with HTTP status " + response.statusCode());
+                        }
+                    });
+        };
+        return new JoinLoadClient(new JoinRequestGenerator(token), transport, () -> {});
     }
 
-    /**
-     * Returns a client that opens a new connection for each join, without TLS session resumption, as a new node does.
-     */
+    /** Returns a client that opens a new connection for each join, without TLS session resumption. */
     static JoinLoadClient withConnectionPerJoin(String address, String token) {
         InetSocketAddress manager = BenchmarkMemberConfig.parseAddress(address);
         ExecutorService workers = Executors.newCachedThreadPool(task -> {
@@ -120,7 +113,7 @@ final class JoinLoadClient implements BenchmarkWriteClient {
         String status = rpcClient.call(BenchmarkRpcServer.STATUS, "", Duration.ofSeconds(5));
         String token = status.substring(status.lastIndexOf(' ') + 1);
         return new JoinLoadClient(
-                new JoinRequestGenerator(token), request -> rpcClient.put(toJson(request)), rpcClient);
+                new JoinRequestGenerator(token), request -> rpcClient.put(toJson(request)), rpcClient::close);
     }
 
     private static byte[] toJson(JoinRequest request) {
@@ -134,10 +127,6 @@ final class JoinLoadClient implements BenchmarkWriteClient {
 
     @Override
     public void close() {
-        try {
-            resource.close();
-        } catch (Exception e) {
-            throw new IllegalStateException(e);
-        }
+        onClose.run();
     }
 }

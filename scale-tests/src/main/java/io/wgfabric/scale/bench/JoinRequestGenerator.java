@@ -39,7 +39,6 @@ final class JoinRequestGenerator {
         return next(new NodeEndpoints(List.of(), FIRST_PORT, FIRST_PORT + 1));
     }
 
-    /** Returns a join request for a new node with the given endpoints. */
     JoinRequest next(NodeEndpoints endpoints) {
         return new JoinRequest(
                 new RequestId(UUID.randomUUID().toString()),

@@ -1,5 +1,7 @@
 package io.wgfabric.scale.bench;
 
+import static io.wgfabric.scale.bench.BenchmarkCluster.loopbackBuilder;
+
 import io.wgfabric.api.common.Role;
 import io.wgfabric.scale.bench.member.BenchmarkMemberConfig;
 import io.wgfabric.scale.bench.member.BenchmarkRpcClient;
@@ -24,58 +26,40 @@ public final class JoinThroughputBenchmark {
 
     private JoinThroughputBenchmark() {}
 
-    /** The contents of the result file. */
-    record BenchmarkResult(
-            String machine,
-            String etcdVersion,
-            int seconds,
-            List<InterleavedBenchmarkRunner.ThroughputSample> samples) {}
-
     /**
      * Runs the benchmark. {@code -Dbench.rounds}, {@code -Dbench.seconds} and {@code -Dbench.warmup} (seconds) set its
      * duration; {@code -Dbench.tier=4} enables the C2 compiler in the managers.
      */
     public static void main(String[] arguments) throws Exception {
         int seconds = BenchmarkRun.intOption("seconds", 6);
-        try (BenchmarkRun run = BenchmarkRun.begin("joins")) {
-            try (FabricCluster managers = FabricCluster.of(3, 0)
-                            .withEngine(FabricCluster.Engine.PROCESS)
-                            .withJvmOptions(List.of(
-                                    "-XX:+UseSerialGC",
-                                    "-Xms512m",
-                                    "-Xmx512m",
-                                    "-XX:TieredStopAtLevel=" + BenchmarkRun.intOption("tier", 1)))
-                            .start();
-                    BenchmarkCluster embedded = BenchmarkCluster.start(
-                            run, BenchmarkCluster.loopbackBuilder(), JoinBenchmarkManagerMain.class);
-                    BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, BenchmarkCluster.loopbackBuilder());
-                    InterleavedBenchmarkRunner runner = new InterleavedBenchmarkRunner(run, List.of(1, 64))) {
-                managers.runCliJson("mesh", "set", "--topology", System.getProperty("bench.topology", "hub"));
-                String leader = managers.leader().apiAddress();
-                String token = managers.createToken(Role.PEER, 0).text();
-                runner.addSystem("join, HTTPS keep-alive", "https", leader, token);
-                runner.addSystem("join, HTTPS new connection", "connect", leader, token);
-                try (BenchmarkRpcClient rpcClient =
-                        new BenchmarkRpcClient(BenchmarkMemberConfig.parseAddress(embedded.leaderAddress()))) {
-                    String embeddedToken = rpcClient.call(BenchmarkRpcServer.STATUS, "", Duration.ofSeconds(10))
-                            .split(" ", -1)[2];
-                    runner.addSystem(
-                            "join, embedded HTTPS",
-                            "https",
-                            embedded.leaderAddress().replaceFirst(":\\d+$", ":" + JoinBenchmarkManagerMain.PORT),
-                            embeddedToken);
-                }
-                runner.addSystem("join, embedded API", "library", embedded.leaderAddress());
-                runner.addSystem(ETCD, "etcd", etcd.leaderAddress());
-                runner.measure(BenchmarkRun.intOption("rounds", 3), seconds, BenchmarkRun.intOption("warmup", 6));
-                run.printTable(runner.table("ops", List.of(ETCD)));
-                BenchmarkRun.print(
-                        "Medians of %d s rounds, measured in interleaved 2 s slices."
-                                + " With fsync and mutual TLS between members. %s",
-                        seconds, run.describeMachine());
-                run.writeResults(new BenchmarkResult(
-                        run.describeMachine(), BenchmarkCluster.etcdVersion(), seconds, runner.samples()));
+        String tier = "-XX:TieredStopAtLevel=" + BenchmarkRun.intOption("tier", 1);
+        List<String> jvmOptions = List.of("-XX:+UseSerialGC", "-Xms512m", "-Xmx512m", tier);
+        try (BenchmarkRun run = BenchmarkRun.begin("joins");
+                FabricCluster managers =
+                        loopbackBuilder().withJvmOptions(jvmOptions).start();
+                BenchmarkCluster embedded =
+                        BenchmarkCluster.start(run, loopbackBuilder(), JoinBenchmarkManagerMain.class);
+                BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, loopbackBuilder());
+                InterleavedBenchmarkRunner runner = new InterleavedBenchmarkRunner(run, List.of(1, 64))) {
+            managers.runCliJson("mesh", "set", "--topology", System.getProperty("bench.topology", "hub"));
+            String leader = managers.leader().apiAddress();
+            String token = managers.createToken(Role.PEER, 0).text();
+            runner.addSystem("join, HTTPS keep-alive", "https", leader, token);
+            runner.addSystem("join, HTTPS new connection", "connect", leader, token);
+            try (var rpcClient = new BenchmarkRpcClient(BenchmarkMemberConfig.parseAddress(embedded.leaderAddress()))) {
+                String status = rpcClient.call(BenchmarkRpcServer.STATUS, "", Duration.ofSeconds(10));
+                String address = embedded.leaderAddress().replaceFirst(":\\d+$", ":" + JoinBenchmarkManagerMain.PORT);
+                runner.addSystem("join, embedded HTTPS", "https", address, status.split(" ", -1)[2]);
             }
+            runner.addSystem("join, embedded API", "library", embedded.leaderAddress());
+            runner.addSystem(ETCD, "etcd", etcd.leaderAddress());
+            runner.measure(BenchmarkRun.intOption("rounds", 3), seconds, BenchmarkRun.intOption("warmup", 6));
+            run.printTable(runner.table("ops", List.of(ETCD)));
+            BenchmarkRun.print(
+                    "Medians of %d s rounds, measured in interleaved 2 s slices."
+                            + " With fsync and mutual TLS between members. %s",
+                    seconds, run.describeMachine());
+            runner.writeResults(seconds);
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.wgfabric.scale.bench;
 
+import static io.wgfabric.scale.bench.BenchmarkCluster.loopbackBuilder;
+
 import io.wgfabric.api.common.Role;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
@@ -41,16 +43,10 @@ public final class LeaderFailoverBenchmark {
         this.run = run;
     }
 
-    /**
-     * A cluster being compared, with its client.
-     *
-     * @param leader returns the leader's index
-     * @param awaitRecovery blocks until a restarted member is voting again
-     */
+    /** A benchmarked cluster and its client. {@code awaitRecovery} blocks until a restarted member votes again. */
     private record SystemUnderTest(
             FabricCluster cluster, IntSupplier leader, Runnable awaitRecovery, FailoverClientProcess client) {}
 
-    /** The outage caused by one leader kill. */
     record FailoverSample(
             int kill,
             String system,
@@ -59,45 +55,32 @@ public final class LeaderFailoverBenchmark {
             double baselineGapMillis,
             double loadAverage) {}
 
-    /** The contents of the result file. */
     record BenchmarkResult(String machine, String etcdVersion, List<FailoverSample> samples) {}
 
     /** Runs the benchmark. {@code -Dbench.kills} is the number of kills per system (default 20). */
     public static void main(String[] arguments) throws Exception {
         int kills = BenchmarkRun.intOption("kills", 20);
-        try (BenchmarkRun run = BenchmarkRun.begin("outages")) {
-            try (FabricCluster fabric = FabricCluster.of(3, 0)
-                            .withEngine(FabricCluster.Engine.PROCESS)
-                            .withJvmOptions(List.of("-Xms256m", "-Xmx256m"))
-                            .start();
-                    BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, BenchmarkCluster.loopbackBuilder());
-                    FailoverClientProcess joinClient = FailoverClientProcess.start(
-                            run.workDirectory().resolve("joins.log"),
-                            List.of("join", fabric.createToken(Role.PEER, 0).text()));
-                    FailoverClientProcess putClient = FailoverClientProcess.start(
-                            run.workDirectory().resolve("puts.log"),
-                            ExternalCommands.args("put", etcd.clientAddresses()))) {
-                Map<String, SystemUnderTest> targets = new LinkedHashMap<>();
-                targets.put(
-                        "fabric",
-                        new SystemUnderTest(
-                                fabric,
-                                () -> fabric.managers()
-                                        .indexOf(fabric.node(fabric.restClient()
-                                                .sendWithRetry("GET", "/v1/status", null)
-                                                .at("/leader/name")
-                                                .asString())),
-                                () -> resetCluster(fabric),
-                                joinClient));
-                targets.put(
-                        "etcd",
-                        new SystemUnderTest(
-                                etcd.cluster,
-                                () -> etcd.clientAddresses().indexOf(etcd.leaderAddress()),
-                                etcd::leaderAddress,
-                                putClient));
-                new LeaderFailoverBenchmark(run).measure(targets, kills);
-            }
+        List<String> jvmOptions = List.of("-Xms256m", "-Xmx256m");
+        try (BenchmarkRun run = BenchmarkRun.begin("outages");
+                FabricCluster fabric =
+                        loopbackBuilder().withJvmOptions(jvmOptions).start();
+                BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, loopbackBuilder());
+                FailoverClientProcess joinClient = FailoverClientProcess.start(
+                        run.workDirectory().resolve("joins.log"),
+                        List.of("join", fabric.createToken(Role.PEER, 0).text()));
+                FailoverClientProcess putClient = FailoverClientProcess.start(
+                        run.workDirectory().resolve("puts.log"),
+                        ExternalCommands.args("put", etcd.clientAddresses()))) {
+            IntSupplier fabricLeader = () -> {
+                var status = fabric.restClient().sendWithRetry("GET", "/v1/status", null);
+                return fabric.managers()
+                        .indexOf(fabric.node(status.at("/leader/name").asString()));
+            };
+            IntSupplier etcdLeader = () -> etcd.clientAddresses().indexOf(etcd.leaderAddress());
+            Map<String, SystemUnderTest> targets = new LinkedHashMap<>();
+            targets.put("fabric", new SystemUnderTest(fabric, fabricLeader, () -> resetCluster(fabric), joinClient));
+            targets.put("etcd", new SystemUnderTest(etcd.cluster, etcdLeader, etcd::leaderAddress, putClient));
+            new LeaderFailoverBenchmark(run).measure(targets, kills);
         }
     }
 
@@ -166,10 +149,7 @@ public final class LeaderFailoverBenchmark {
                         role,
                         Integer.toString(outages.size()),
                         formatSeconds(BenchmarkRun.median(outages)),
-                        formatSeconds(outages.stream()
-                                .mapToDouble(outage -> outage)
-                                .min()
-                                .orElse(Double.NaN)),
+                        formatSeconds(BenchmarkRun.min(outages)),
                         formatSeconds(BenchmarkRun.max(outages)));
             }
         }

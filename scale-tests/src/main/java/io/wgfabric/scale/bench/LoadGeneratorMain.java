@@ -102,11 +102,7 @@ public final class LoadGeneratorMain {
         return Base64.getEncoder().encodeToString(java.util.Arrays.copyOf(buffer.array(), length));
     }
 
-    /**
-     * The throughput and latency of one measurement interval.
-     *
-     * @param latencies the latencies in nanoseconds
-     */
+    /** The throughput and the latencies, in nanoseconds, of one measurement interval. */
     record Measurement(long count, long failures, long elapsedNanos, Histogram latencies) {
         double opsPerSecond() {
             return count * 1e9 / elapsedNanos;

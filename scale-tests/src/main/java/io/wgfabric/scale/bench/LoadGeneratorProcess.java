@@ -4,8 +4,6 @@ import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -20,20 +18,14 @@ final class LoadGeneratorProcess implements AutoCloseable {
 
     private LoadGeneratorProcess(Process process) {
         this.process = process;
-        this.out = new OutputStreamWriter(process.getOutputStream(), StandardCharsets.UTF_8);
-        this.in = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
+        this.out = process.outputWriter(StandardCharsets.UTF_8);
+        this.in = process.inputReader(StandardCharsets.UTF_8);
     }
 
-    /**
-     * Starts the load generator.
-     *
-     * @param arguments see {@link LoadGeneratorMain#main}
-     */
     static LoadGeneratorProcess start(Path log, List<String> arguments) throws IOException {
-        return new LoadGeneratorProcess(ExternalCommands.startPiped(
-                Map.of(),
-                log,
-                JvmCommands.forMainClass(List.of("-Xms256m", "-Xmx256m"), LoadGeneratorMain.class, arguments)));
+        List<String> command =
+                JvmCommands.forMainClass(List.of("-Xms256m", "-Xmx256m"), LoadGeneratorMain.class, arguments);
+        return new LoadGeneratorProcess(ExternalCommands.startPiped(Map.of(), log, command));
     }
 
     LoadGeneratorMain.Measurement run(int inFlight, long durationMillis) throws IOException {

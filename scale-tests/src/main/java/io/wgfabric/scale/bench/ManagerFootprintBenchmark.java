@@ -22,7 +22,6 @@ import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -51,7 +50,6 @@ public final class ManagerFootprintBenchmark {
     private static final int MAX_IN_FLIGHT = 64;
     private static final Duration BASELINE_PERIOD = Duration.ofSeconds(3);
 
-    /** The contents of the result file. Each list has one sample per round; commands are submitted sequentially. */
     record BenchmarkResult(
             String machine,
             int members,
@@ -69,10 +67,7 @@ public final class ManagerFootprintBenchmark {
         this.directory = directory;
     }
 
-    /**
-     * Runs the benchmark. {@code -Dbench.members} is the number of nodes, and {@code -Dbench.rounds} the number of
-     * snapshots and restarts.
-     */
+    /** Runs the benchmark with {@code -Dbench.members} nodes and {@code -Dbench.rounds} snapshots and restarts. */
     public static void main(String[] arguments) throws Exception {
         if (arguments.length > 0) {
             runRestartedManager(Path.of(arguments[0]), Integer.parseInt(arguments[1]));
@@ -155,14 +150,10 @@ public final class ManagerFootprintBenchmark {
         table.addRow("snapshot size, MiB", format(snapshotBytes / 1048576.0), "");
         addRow(table, "snapshot write time, ms", snapshotMillis);
         addRow(table, "max command latency during the snapshot, ms", maxLatencies);
-        addRow(
-                table,
-                "max command latency in the " + BASELINE_PERIOD.toSeconds() + " s before the snapshot, ms",
-                baselineLatencies);
+        String baseline = "max command latency in the " + BASELINE_PERIOD.toSeconds() + " s before the snapshot, ms";
+        addRow(table, baseline, baselineLatencies);
         addRow(table, "restart time until all nodes are loaded, ms", startMillis);
-        run.printTable(table);
-        BenchmarkRun.print("%s", run.describeMachine());
-        run.writeResults(result);
+        run.report(table, result);
     }
 
     private static void addRow(MarkdownTable table, String name, List<Double> samples) {
@@ -181,10 +172,7 @@ public final class ManagerFootprintBenchmark {
                 .text();
     }
 
-    /**
-     * Switches to the hub-and-spoke topology. A spoke's netmap does not grow with the number of spokes, so join latency
-     * stays constant.
-     */
+    /** Switches to the hub-and-spoke topology, in which join latency does not grow with the number of nodes. */
     private void configureHubTopology(EmbeddedFabric fabric, JoinRequestGenerator generator) {
         NodeId hub = fabric.admission()
                 .join(generator.next(JoinedNode.endpoints(1, FIRST_PORT)), "127.0.0.1")
@@ -234,10 +222,7 @@ public final class ManagerFootprintBenchmark {
         return new CompletableFuture<>().completeOnTimeout(null, duration.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /**
-     * Submits commands sequentially until the future completes and returns their maximum latency, including the last
-     * command's.
-     */
+    /** Submits commands one at a time until the future completes, and returns their maximum latency. */
     private double maxCommandLatencyMillis(EmbeddedFabric fabric, CompletableFuture<?> until) {
         long maxNanos = 0;
         while (!until.isDone()) {
@@ -253,18 +238,12 @@ public final class ManagerFootprintBenchmark {
 
         List<String> command = JvmCommands.forMainClass(
                 jvmOptions, ManagerFootprintBenchmark.class, List.of(directory.toString(), Integer.toString(members)));
+        Path log = run.workDirectory().resolve("start.log");
         long startNanos = System.nanoTime();
-        Process child =
-                ExternalCommands.startPiped(Map.of(), run.workDirectory().resolve("start.log"), command);
-        try (BufferedReader reader =
-                new BufferedReader(new InputStreamReader(child.getInputStream(), StandardCharsets.UTF_8))) {
-            String line = reader.readLine();
-            while (line != null && !line.equals("serves")) {
-                line = reader.readLine();
-            }
-            if (line == null) {
-                throw new IllegalStateException("manager process failed to start; see "
-                        + run.workDirectory().resolve("start.log"));
+        Process child = ExternalCommands.startPiped(Map.of(), log, command);
+        try (BufferedReader reader = child.inputReader(StandardCharsets.UTF_8)) {
+            if (reader.lines().noneMatch("serves"::equals)) {
+                throw new IllegalStateException("manager process failed to start; see " + log);
             }
             return (System.nanoTime() - startNanos) / 1e6;
         }

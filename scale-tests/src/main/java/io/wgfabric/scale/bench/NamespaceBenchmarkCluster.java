@@ -28,10 +28,8 @@ final class NamespaceBenchmarkCluster {
         List<String> addresses = cluster.clientAddresses().stream()
                 .map(address -> (cluster.isEtcd() ? "http://" : "") + address)
                 .toList();
-        host.spawn(
-                Map.of(),
-                host.logFile(),
-                JvmCommands.forMainClass(List.of("-Xmx512m"), WriteProbeMain.class, addresses));
+        List<String> command = JvmCommands.forMainClass(List.of("-Xmx512m"), WriteProbeMain.class, addresses);
+        host.spawn(Map.of(), host.logFile(), command);
         awaitConverged();
     }
 
@@ -63,11 +61,7 @@ final class NamespaceBenchmarkCluster {
         Await.until("all members to agree on a leader and catch up", () -> isConverged(startNanos, minAppliedIndex));
     }
 
-    /**
-     * Returns whether the cluster has converged and recently acknowledged a write.
-     *
-     * @param minAppliedIndex the log index that every member must have applied
-     */
+    /** Returns whether all members agree on the leader and have caught up, and a write succeeded recently. */
     boolean isConverged(long sinceNanos, long minAppliedIndex) {
         WriteProbeLog current = probeLog.refresh();
         String leader = current.status(0).leader();

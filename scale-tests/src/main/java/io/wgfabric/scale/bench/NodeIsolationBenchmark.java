@@ -1,5 +1,7 @@
 package io.wgfabric.scale.bench;
 
+import static io.wgfabric.scale.bench.NamespaceBenchmarkCluster.clusterBuilder;
+
 import io.wgfabric.scale.bench.member.FabricRaftMemberMain;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.machine.Await;
@@ -22,10 +24,7 @@ import java.util.stream.IntStream;
  * accept writes again.
  */
 public final class NodeIsolationBenchmark {
-    /**
-     * How long writes must keep succeeding before the cluster is considered stable. This is many times the normal gap
-     * and includes a burst.
-     */
+    /** How long writes must keep succeeding for a cluster to count as stable. It spans a burst of writes. */
     private static final long STEADY_NANOS = TimeUnit.MILLISECONDS.toNanos(2_500);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -42,7 +41,6 @@ public final class NodeIsolationBenchmark {
             this.label = label;
         }
 
-        /** Waits until a member has this role and returns its index. */
         int select(NamespaceBenchmarkCluster cluster) {
             int leader = cluster.leader();
             int coordinator = coordinator(cluster);
@@ -68,18 +66,12 @@ public final class NodeIsolationBenchmark {
             return cluster.probeLog().status(0).coordinator().charAt(0) - 'a';
         }
 
-        /**
-         * Forces a leader change by pausing the leader until an election starts. The pause is too brief for JGroups to
-         * suspect the member.
-         */
+        /** Forces a leader change by pausing the leader, too briefly for JGroups to suspect it. */
         private static int replaceLeader(NamespaceBenchmarkCluster cluster, int leader) {
             long term = cluster.probeLog().highestTerm();
             cluster.node(leader).pause();
             try {
-                Await.until(
-                        "a new election to start",
-                        Await.DEFAULT_TIMEOUT,
-                        () -> cluster.probeLog().highestTerm() > term);
+                Await.until("a new election to start", () -> cluster.probeLog().highestTerm() > term);
             } finally {
                 cluster.node(leader).unpause();
             }
@@ -87,13 +79,7 @@ public final class NodeIsolationBenchmark {
         }
     }
 
-    /**
-     * The write gaps caused by isolating one member once.
-     *
-     * @param isolatedGapMillis the longest gap while the member was isolated
-     * @param recoveryGapMillis the longest gap from healing until the member had caught up
-     * @param recovered whether the cluster recovered in time; if not, all members were killed and restarted
-     */
+    /** The longest write outages while one member was isolated and while it caught up afterwards. */
     record IsolationSample(
             int members,
             String system,
@@ -108,7 +94,6 @@ public final class NodeIsolationBenchmark {
         }
     }
 
-    /** The contents of the result file. */
     record BenchmarkResult(String machine, String etcdVersion, List<IsolationSample> samples) {}
 
     private final BenchmarkRun run;
@@ -118,24 +103,19 @@ public final class NodeIsolationBenchmark {
         this.run = run;
     }
 
-    /**
-     * Runs the benchmark. {@code -Dbench.rounds} is the number of trials per role, and {@code -Dbench.members} lists
-     * the cluster sizes.
-     */
+    /** Runs {@code -Dbench.rounds} trials per role for each cluster size in {@code -Dbench.members}. */
     public static void main(String[] arguments) throws Exception {
         long startNanos = System.nanoTime();
         int rounds = BenchmarkRun.intOption("rounds", 20);
-        List<Integer> sizes = Arrays.stream(
-                        System.getProperty("bench.members", "3,5").split(",", -1))
-                .map(Integer::parseInt)
-                .toList();
+        String members = System.getProperty("bench.members", "3,5");
+        List<Integer> sizes =
+                Arrays.stream(members.split(",", -1)).map(Integer::parseInt).toList();
         try (BenchmarkRun run = BenchmarkRun.begin("pulls")) {
             NodeIsolationBenchmark benchmark = new NodeIsolationBenchmark(run);
             for (int size : sizes) {
-                try (BenchmarkCluster fabric = BenchmarkCluster.start(
-                                run, NamespaceBenchmarkCluster.clusterBuilder(size), FabricRaftMemberMain.class);
-                        BenchmarkCluster etcd =
-                                BenchmarkCluster.startEtcd(run, NamespaceBenchmarkCluster.clusterBuilder(size))) {
+                try (BenchmarkCluster fabric =
+                                BenchmarkCluster.start(run, clusterBuilder(size), FabricRaftMemberMain.class);
+                        BenchmarkCluster etcd = BenchmarkCluster.startEtcd(run, clusterBuilder(size))) {
                     Map<String, NamespaceBenchmarkCluster> systems = new LinkedHashMap<>();
                     systems.put("fabric", new NamespaceBenchmarkCluster(fabric));
                     systems.put("etcd", new NamespaceBenchmarkCluster(etcd));
@@ -179,7 +159,7 @@ public final class NodeIsolationBenchmark {
                 sample.recovered() ? "" : "  DID NOT RECOVER, restarting the cluster");
     }
 
-    /** One isolate-and-heal cycle on one cluster. */
+    /** One trial that cuts a cluster member off from the network and then reconnects it. */
     private static final class IsolationTrial {
         private final String system;
         private final NamespaceBenchmarkCluster cluster;
@@ -229,14 +209,14 @@ public final class NodeIsolationBenchmark {
         }
 
         IsolationSample toSample(VictimRole role, int round, double loadAverage) {
-            double recoveryGapMillis = maxGapMillisSince(healedAtNanos);
+            double recoveryGap = maxGapMillisSince(healedAtNanos);
             return new IsolationSample(
                     cluster.size(),
                     system,
                     role.label,
                     round,
                     isolatedGapMillis,
-                    recoveryGapMillis,
+                    recoveryGap,
                     isRecovered(),
                     loadAverage);
         }

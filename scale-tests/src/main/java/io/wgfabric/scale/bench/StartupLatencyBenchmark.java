@@ -1,5 +1,9 @@
 package io.wgfabric.scale.bench;
 
+import static io.wgfabric.scale.bench.BenchmarkRun.max;
+import static io.wgfabric.scale.bench.BenchmarkRun.median;
+import static io.wgfabric.scale.bench.BenchmarkRun.min;
+
 import io.wgfabric.api.common.Role;
 import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.report.MarkdownTable;
@@ -40,7 +44,6 @@ public final class StartupLatencyBenchmark {
     private final List<Double> nebulaMillis = new ArrayList<>();
     private final List<Double> swarmMillis = new ArrayList<>();
 
-    /** The contents of the result file. Each list has one sample per round. */
     record BenchmarkResult(
             String machine,
             List<Double> joinMillis,
@@ -58,11 +61,8 @@ public final class StartupLatencyBenchmark {
         DebianPackages.ensureInstalled(Map.of("nebula", "nebula"), line -> BenchmarkRun.print("%s", line));
         System.setProperty(JvmCommands.LAUNCHER_PROPERTY, AgentCpuBenchmark.launcher());
         // The test cluster uses the launcher's last build, so make sure that one exists.
-        if (new ProcessBuilder(AgentCpuBenchmark.launcher(), "--version")
-                        .inheritIO()
-                        .start()
-                        .waitFor()
-                != 0) {
+        ProcessBuilder build = new ProcessBuilder(AgentCpuBenchmark.launcher(), "--version");
+        if (build.inheritIO().start().waitFor() != 0) {
             throw new TestClusterException("cannot run the 'fabric' launcher");
         }
         int rounds = BenchmarkRun.intOption("rounds", 10);
@@ -108,13 +108,11 @@ public final class StartupLatencyBenchmark {
         if (!swarmMillis.isEmpty()) {
             addRow(table, "docker swarm join (running engine, until reported ready)", swarmMillis);
         }
-        run.printTable(table);
-        BenchmarkRun.print("%s", run.describeMachine());
-        run.writeResults(
+        run.report(
+                table,
                 new BenchmarkResult(run.describeMachine(), joinMillis, restartMillis, nebulaMillis, swarmMillis));
     }
 
-    /** Measures Docker Swarm joins: one engine initializes the swarm, and another repeatedly joins and leaves. */
     private void measureSwarm(int rounds) throws IOException {
         try (DockerSwarmNode manager = startSwarmNode("s", "10.77.8.2");
                 DockerSwarmNode worker = startSwarmNode("w", "10.77.8.3")) {
@@ -135,11 +133,7 @@ public final class StartupLatencyBenchmark {
     }
 
     private static void addRow(MarkdownTable table, String name, List<Double> samples) {
-        table.addRow(
-                name,
-                format(BenchmarkRun.median(samples)),
-                format(samples.stream().mapToDouble(sample -> sample).min().orElse(0)),
-                format(BenchmarkRun.max(samples)));
+        table.addRow(name, format(median(samples)), format(min(samples)), format(max(samples)));
     }
 
     private static String format(double millis) {
@@ -185,9 +179,7 @@ public final class StartupLatencyBenchmark {
                         NEBULA_PORT,
                         isLighthouse,
                         isLighthouse ? "" : "\"" + LIGHTHOUSE + "\""));
-        return host.spawn(
-                Map.of(),
-                network.logDirectory().resolve(host.name() + "-nebula.log"),
-                List.of("nebula", "-config", configFile.toString()));
+        Path log = network.logDirectory().resolve(host.name() + "-nebula.log");
+        return host.spawn(Map.of(), log, List.of("nebula", "-config", configFile.toString()));
     }
 }

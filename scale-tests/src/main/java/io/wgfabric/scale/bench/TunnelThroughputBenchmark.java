@@ -35,9 +35,7 @@ public final class TunnelThroughputBenchmark {
     private final BenchmarkRun run;
     private final Map<String, List<Double>> rates = new LinkedHashMap<>();
 
-    /**
-     * The contents of the result file. The rates are in bits per second, by network path, with one sample per round.
-     */
+    /** The measured throughput of each network path in bits per second, with one sample per round. */
     record BenchmarkResult(String machine, int seconds, Map<String, List<Double>> rates, double ratio) {}
 
     private TunnelThroughputBenchmark(BenchmarkRun run) {
@@ -84,7 +82,7 @@ public final class TunnelThroughputBenchmark {
         rates.forEach((name, samples) -> table.addRow(
                 name,
                 formatMegabits(BenchmarkRun.median(samples)),
-                formatMegabits(samples.stream().mapToDouble(rate -> rate).min().orElse(0)),
+                formatMegabits(BenchmarkRun.min(samples)),
                 formatMegabits(BenchmarkRun.max(samples))));
         double ratio = BenchmarkRun.median(ratios);
         run.printTable(table);
@@ -98,7 +96,6 @@ public final class TunnelThroughputBenchmark {
         return String.format(Locale.ROOT, "%,.0f", bitsPerSecond / 1e6);
     }
 
-    /** Measures the throughput of one TCP connection to an iperf3 server. */
     static double measureBitsPerSecond(NamespaceHost from, Address to, int seconds) {
         List<String> command = List.of("iperf3", "-J", "-c", to.toString(), "-t", Integer.toString(seconds));
         ExternalCommands.Result result = from.run(TIMEOUT, Map.of(), command);
@@ -107,9 +104,7 @@ public final class TunnelThroughputBenchmark {
         }
         return Json.mapper()
                 .readTree(result.out())
-                .path("end")
-                .path("sum_received")
-                .path("bits_per_second")
+                .at("/end/sum_received/bits_per_second")
                 .asDouble(0);
     }
 
@@ -143,15 +138,8 @@ public final class TunnelThroughputBenchmark {
     }
 
     private static void addPeer(NamespaceHost host, String publicKey, Address address, NamespaceHost peerHost) {
+        String endpoint = peerHost.address() + ":" + PORT;
         host.runChecked(
-                "wg",
-                "set",
-                MANUAL_INTERFACE,
-                "peer",
-                publicKey,
-                "allowed-ips",
-                address + "/32",
-                "endpoint",
-                peerHost.address() + ":" + PORT);
+                "wg", "set", MANUAL_INTERFACE, "peer", publicKey, "allowed-ips", address + "/32", "endpoint", endpoint);
     }
 }

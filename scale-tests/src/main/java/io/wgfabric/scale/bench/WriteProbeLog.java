@@ -7,20 +7,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Parses the output file of a {@link WriteProbeMain}. Each {@link #refresh} reads the newly appended lines. Not
- * thread-safe.
- */
+/** Incrementally parses the output file of a {@link WriteProbeMain}. Not thread-safe. */
 final class WriteProbeLog {
-    /**
-     * The last status that a member reported.
-     *
-     * @param leader the member that it considers the leader
-     * @param voters the number of voters that it knows
-     * @param appliedIndex the index of its last applied entry
-     * @param connected the size of its JGroups view, including itself
-     * @param coordinator the coordinator of that view
-     */
+    /** The Raft status that a member last reported. {@code connected} is the size of its JGroups view. */
     record MemberStatus(
             long nanos,
             String role,
@@ -77,26 +66,19 @@ final class WriteProbeLog {
         } else {
             long term = Long.parseLong(fields[5]);
             highestTerm = Math.max(highestTerm, term);
+            int voters = Integer.parseInt(fields[6]);
+            long applied = Long.parseLong(fields[7]);
+            int connected = Integer.parseInt(fields[8]);
             statuses.set(
-                    member,
-                    new MemberStatus(
-                            nanos,
-                            fields[3],
-                            fields[4],
-                            term,
-                            Integer.parseInt(fields[6]),
-                            Long.parseLong(fields[7]),
-                            Integer.parseInt(fields[8]),
-                            fields[9]));
+                    member, new MemberStatus(nanos, fields[3], fields[4], term, voters, applied, connected, fields[9]));
         }
     }
 
-    /** Returns the highest term seen. It increases only when an election gets as far as requesting votes. */
+    /** Returns the highest Raft term seen, which a failed pre-vote does not increase. */
     long highestTerm() {
         return highestTerm;
     }
 
-    /** Returns the highest log index that any member has applied. */
     long highestAppliedIndex() {
         return statuses.stream().mapToLong(MemberStatus::appliedIndex).max().orElse(0);
     }

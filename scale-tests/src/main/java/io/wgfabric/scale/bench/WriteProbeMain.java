@@ -46,7 +46,6 @@ public final class WriteProbeMain {
     /** The limit on concurrent writes, which keeps a backlog from prolonging an outage. */
     private static final int MAX_IN_FLIGHT = 120;
 
-    /** A client for one cluster member. */
     private interface MemberClient {
         CompletableFuture<?> put(byte[] value);
 
@@ -67,22 +66,15 @@ public final class WriteProbeMain {
         this.out = out;
     }
 
-    /**
-     * Runs the probe until it is killed.
-     *
-     * @param arguments the member addresses, as URLs for etcd
-     */
+    /** Runs the probe until it is killed. The arguments are the member addresses, as URLs for etcd. */
     public static void main(String[] arguments) {
         List<MemberClient> members = new ArrayList<>();
         Map<Long, String> names = new ConcurrentHashMap<>();
         for (String address : arguments) {
+            String name = BenchmarkMemberConfig.id(members.size());
             members.add(
                     address.startsWith("http")
-                            ? new EtcdMemberClient(
-                                    new EtcdClient(address),
-                                    BenchmarkMemberConfig.id(members.size()),
-                                    names,
-                                    arguments.length)
+                            ? new EtcdMemberClient(new EtcdClient(address), name, names, arguments.length)
                             : new FabricMemberClient(BenchmarkMemberConfig.parseAddress(address)));
         }
         WriteProbeMain probe = new WriteProbeMain(members, System.out);
@@ -139,10 +131,7 @@ public final class WriteProbeMain {
                 });
     }
 
-    /**
-     * Schedules a retry of a failed write with exponential backoff. Without backoff, abandoned requests that are still
-     * in flight would keep a slow cluster overloaded.
-     */
+    /** Retries a failed write with exponential backoff, so that retries do not keep a slow cluster overloaded. */
     private void scheduleRetry(long backoffMillis) {
         long nextBackoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
         var unused =
@@ -192,11 +181,7 @@ public final class WriteProbeMain {
         }
     }
 
-    /**
-     * A client for a member of an etcd cluster with static membership.
-     *
-     * @param names the member names discovered so far, by member ID
-     */
+    /** A client for one etcd member. {@code names} holds the member names discovered so far, by member ID. */
     private record EtcdMemberClient(EtcdClient client, String name, Map<Long, String> names, int clusterSize)
             implements MemberClient {
         @Override
@@ -214,15 +199,9 @@ public final class WriteProbeMain {
             names.put(self, name);
             String role = status.getLeader() == self ? "leader" : "follower";
             String leader = names.getOrDefault(status.getLeader(), "-");
-            return String.join(
-                    " ",
-                    role,
-                    leader,
-                    Long.toString(status.getRaftTerm()),
-                    Integer.toString(clusterSize),
-                    Long.toString(status.getRaftAppliedIndex()),
-                    Integer.toString(clusterSize),
-                    "-");
+            return "%s %s %s %s %s %s -"
+                    .formatted(
+                            role, leader, status.getRaftTerm(), clusterSize, status.getRaftAppliedIndex(), clusterSize);
         }
     }
 }

@@ -109,10 +109,7 @@ final class AuditLogChecker {
         }
     }
 
-    /**
-     * Returns a unique key for an entry's request. The key includes the actor ID for actors whose request IDs are not
-     * unique within a run.
-     */
+    /** Returns a unique key for an audit entry's request. Only client request IDs are unique on their own. */
     private static String requestKey(AuditEntry entry) {
         Actor.Kind kind = entry.actor().kind();
         boolean isClient = kind == Actor.Kind.OPERATOR || kind == Actor.Kind.TOKEN;
@@ -127,16 +124,11 @@ final class AuditLogChecker {
         return gaps;
     }
 
-    /** Returns the number of accepted joins with the given token in the audit log. */
     synchronized int joinCount(String token) {
         return joinsByToken.getOrDefault(token, 0);
     }
 
-    /**
-     * Checks the responses that clients have received so far against the audit log.
-     *
-     * @return the number of acknowledged requests that are missing from the log
-     */
+    /** Checks client responses against the audit log, and returns how many acknowledged requests it lacks. */
     int checkAcknowledged(Duration timeout) {
         List<ExpectedAuditEntry> expectations = new ArrayList<>();
         for (ExpectedAuditEntry next = recorder.expectedAuditEntries.poll();
@@ -152,10 +144,7 @@ final class AuditLogChecker {
         return compare(expectations);
     }
 
-    /**
-     * Retries until one of the hosts returns a quorum-confirmed audit log. There may briefly be no leader after a
-     * fault.
-     */
+    /** Retries until one of the hosts returns a quorum-confirmed audit log or the timeout expires. */
     boolean fetchFromAny(List<FabricNode> hosts, Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (System.nanoTime() < deadline) {

@@ -3,6 +3,7 @@ package io.wgfabric.scale.chaos;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JoinToken;
+import io.wgfabric.simulation.cluster.RestClient;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.netns.LinkFaultInjector;
 import java.util.List;
@@ -10,9 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/**
- * Tracks which hosts of a chaos test run a manager, and adds and removes managers as an operator would. Thread-safe.
- */
+/** Tracks which hosts of a chaos test run a manager, and adds and removes managers. Thread-safe. */
 final class ChaosCluster {
     final FabricCluster fabric;
     final LinkFaultInjector linkFaults = new LinkFaultInjector();
@@ -22,7 +21,6 @@ final class ChaosCluster {
         this.fabric = fabric;
     }
 
-    /** Bootstraps a cluster with the given number of managers, one per host. */
     void bootstrap(int managers) {
         FabricNode first = spareHosts().get(0);
         first.launch(null, "--pool", "10.64.0.0/12", "--pool6", "none");
@@ -31,7 +29,7 @@ final class ChaosCluster {
         spareHosts().subList(0, managers - 1).forEach(this::join);
     }
 
-    /** Joins a manager on a spare host and waits until it is a voter. */
+    /** Joins a new manager on an unused host and waits until it is a Raft voter. */
     void join(FabricNode host) {
         host.launch(JoinToken.of(
                 fabric.restClient().sendWithRetry("POST", "/v1/tokens", Map.of("role", "mgmt", "uses", 1))));
@@ -52,12 +50,10 @@ final class ChaosCluster {
     /** Waits until a manager serves requests. It listens only after a quorum has confirmed its state. */
     void awaitServing(FabricNode host) {
         host.awaitReady();
+        RestClient client = fabric.restClient();
         Await.until(
                 host + " to pass its health check",
-                () -> fabric.restClient()
-                                .send(host, "GET", "/healthz", "-", null)
-                                .status()
-                        == 200);
+                () -> client.send(host, "GET", "/healthz", "-", null).status() == 200);
     }
 
     /** Returns the leader according to the first manager that responds. */
@@ -79,7 +75,6 @@ final class ChaosCluster {
         return List.copyOf(members);
     }
 
-    /** Returns the hosts that run no manager. */
     List<FabricNode> spareHosts() {
         return fabric.managers().stream()
                 .filter(host -> !members.contains(host))

@@ -24,11 +24,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/**
- * The harness shared by all chaos scenarios: a cluster with a client workload, checkers, progress output and a final
- * summary.
- */
+/** Runs a cluster with a client workload and consistency checkers for one chaos scenario. */
 final class ChaosTestHarness implements AutoCloseable {
+    private static final Path SUMMARY_DIRECTORY = Path.of("target", "chaos");
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
     private static final int PROGRESS_INTERVAL_SECONDS = 5;
 
@@ -37,15 +35,11 @@ final class ChaosTestHarness implements AutoCloseable {
 
     private static final int SHORT_RUN_SNAPSHOT_ENTRIES = 300;
 
-    /**
-     * The number of log entries between snapshots in a long run. After an hour the state holds tens of thousands of
-     * responses, and snapshotting it every few seconds would saturate the managers.
-     */
+    /** The number of log entries between Raft snapshots in a long run, whose large state is slow to snapshot. */
     private static final int LONG_RUN_SNAPSHOT_ENTRIES = 5_000;
 
     private final String name;
     private final long seed;
-    private final Path summaryDirectory;
     private final long startNanos = System.nanoTime();
     final ChaosCluster cluster;
     final HistoryRecorder recorder = new HistoryRecorder();
@@ -60,20 +54,11 @@ final class ChaosTestHarness implements AutoCloseable {
         return thread;
     });
     private volatile Supplier<String> activeFaults = () -> "";
-    private String leader = "?";
 
-    /**
-     * Creates the hosts without starting any manager.
-     *
-     * @param machines the number of hosts available for managers
-     * @param plannedDuration the planned duration of the workload
-     * @param summaryDirectory the directory to which the summary is written
-     */
-    ChaosTestHarness(
-            String name, int machines, long seed, Duration plannedDuration, Duration thinkTime, Path summaryDirectory) {
+    /** Creates {@code machines} hosts without starting any manager. */
+    ChaosTestHarness(String name, int machines, long seed, Duration plannedDuration, Duration thinkTime) {
         this.name = name;
         this.seed = seed;
-        this.summaryDirectory = summaryDirectory;
         System.out.println("==> " + name + ": seed " + seed);
         DebianPackages.ensureInstalled(Map.of("nft", "nftables", "mkfs.ext4", "e2fsprogs"), System.out::println);
         String snapshotOption = "-D" + ReplicatedLogFactory.SNAPSHOT_ENTRIES_PROPERTY + "="
@@ -97,25 +82,25 @@ final class ChaosTestHarness implements AutoCloseable {
     void start(int managers, List<FabricNode> hosts, int clientsPerHost, Supplier<String> faultDescription) {
         activeFaults = faultDescription;
         cluster.bootstrap(managers);
-        System.out.println(String.format(
+        System.out.printf(
                 Locale.ROOT,
-                "%s: %d managers ready after %.1f s; logs in %s",
+                "%s: %d managers ready after %.1f s; logs in %s%n",
                 name,
                 managers,
                 elapsedSeconds(),
-                cluster.fabric.logDirectory()));
+                cluster.fabric.logDirectory());
         auditChecker.start();
         workload.start(hosts, clientsPerHost);
         var unused = progressScheduler.scheduleWithFixedDelay(
                 this::printProgress, PROGRESS_INTERVAL_SECONDS, PROGRESS_INTERVAL_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Waits until the given total number of operations has been acknowledged. */
     void awaitAcknowledged(long count) {
         Await.until(count + " operations to be acknowledged", () -> recorder.ok.sum() >= count);
     }
 
     private void printProgress() {
+        String leader;
         try {
             leader = cluster.leader().map(FabricNode::name).orElse("none");
         } catch (TestClusterException e) {
@@ -172,11 +157,7 @@ final class ChaosTestHarness implements AutoCloseable {
         }
     }
 
-    /**
-     * Prints the summary and writes it to a file.
-     *
-     * @throws AssertionError if any violation was found
-     */
+    /** Prints and saves the run's summary, then throws {@link AssertionError} if any check failed. */
     void report() {
         progressScheduler.shutdownNow();
         List<String> violations = recorder.violations();
@@ -203,7 +184,7 @@ final class ChaosTestHarness implements AutoCloseable {
         summary.put("violations", violations);
         String json = Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(summary);
         System.out.println(json);
-        TestFiles.write(summaryDirectory.resolve(name + ".json"), json + "\n");
+        TestFiles.write(SUMMARY_DIRECTORY.resolve(name + ".json"), json + "\n");
         if (!violations.isEmpty()) {
             throw new AssertionError("found " + violations.size() + " violations; first: " + violations.get(0)
                     + "; logs in " + cluster.fabric.logDirectory() + ", seed " + seed);

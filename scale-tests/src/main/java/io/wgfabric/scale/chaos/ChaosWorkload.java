@@ -43,23 +43,14 @@ final class ChaosWorkload {
     private static final int MAX_REPLAY_CANDIDATES = 300;
     private static final int TOKENS_PER_FIXED_ADDRESS = 3;
 
-    /**
-     * The maximum number of tokens per run. Beyond it the state evicts its oldest dead tokens, and responses about them
-     * would be misinterpreted.
-     */
+    /** The maximum number of join tokens per run, beyond which the cluster forgets old ones and checks would fail. */
     private static final int MAX_TOKENS = 9_000;
 
     /** The number of commands after which a request ID may be evicted, so that a retry would count as a new request. */
     private static final long DEDUPLICATION_WINDOW = 15_000;
 
-    /**
-     * An operation whose outcome is still indeterminate.
-     *
-     * @param revision the highest known revision when it was first invoked
-     */
+    /** A write that has no response yet, with the highest state revision known when it was first sent. */
     private record PendingOperation(WriteOperation operation, long invoked, long revision) {}
-
-    private record ReplayCandidate(WriteOperation operation) {}
 
     private final ChaosCluster cluster;
     private final HistoryRecorder recorder;
@@ -74,7 +65,7 @@ final class ChaosWorkload {
     private final AtomicInteger fixedTokensCreated = new AtomicInteger();
     private final List<CreatedToken> recentTokens = new ArrayList<>();
     private final List<AdmittedNode> liveNodes = new ArrayList<>();
-    private final List<ReplayCandidate> replayCandidates = new ArrayList<>();
+    private final List<WriteOperation> replayCandidates = new ArrayList<>();
     private final ConcurrentLinkedQueue<PendingOperation> pending = new ConcurrentLinkedQueue<>();
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean stopped;
@@ -82,12 +73,6 @@ final class ChaosWorkload {
     private volatile boolean resolving;
     private final AtomicInteger activeClients = new AtomicInteger();
 
-    /**
-     * Creates a workload.
-     *
-     * @param plannedDuration the planned duration, over which token creation is spread
-     * @param thinkTime a client's mean think time between requests
-     */
     ChaosWorkload(
             ChaosCluster cluster,
             HistoryRecorder recorder,
@@ -104,7 +89,6 @@ final class ChaosWorkload {
         apiClient = new RetryingApiClient(cluster, recorder);
     }
 
-    /** Starts the given number of clients for each host that may run a manager. */
     void start(List<FabricNode> hosts, int clientsPerHost) {
         for (FabricNode host : hosts) {
             for (int i = 0; i < clientsPerHost; i++) {
@@ -116,26 +100,24 @@ final class ChaosWorkload {
     }
 
     private void startThread(String name, Runnable task) {
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        task.run();
-                    } catch (TestClusterException e) {
-                        if (!stopped) {
-                            recorder.recordViolation("test harness error: " + e.getMessage());
-                        }
-                    } catch (RuntimeException e) {
-                        e.printStackTrace(System.out);
-                        recorder.recordViolation("test harness error: " + e);
-                    }
-                },
-                name);
+        Runnable guarded = () -> {
+            try {
+                task.run();
+            } catch (TestClusterException e) {
+                if (!stopped) {
+                    recorder.recordViolation("test harness error: " + e.getMessage());
+                }
+            } catch (RuntimeException e) {
+                e.printStackTrace(System.out);
+                recorder.recordViolation("test harness error: " + e);
+            }
+        };
+        Thread thread = new Thread(guarded, name);
         thread.setDaemon(true);
         threads.add(thread);
         thread.start();
     }
 
-    /** Sets whether clients refrain from starting new operations. */
     void setPaused(boolean value) {
         paused = value;
     }
@@ -182,8 +164,8 @@ final class ChaosWorkload {
 
     private void runRandomOperation(FabricNode host, Random random) {
         int roll = random.nextInt(100);
-        CreatedToken token = randomRecentToken(random);
-        AdmittedNode node = randomLiveNode(random);
+        CreatedToken token = randomElement(recentTokens, random);
+        AdmittedNode node = randomElement(liveNodes, random);
         if (token == null || (roll < 14 && canCreateToken())) {
             createToken(host, random);
         } else if (roll < 46) {
@@ -268,7 +250,7 @@ final class ChaosWorkload {
 
     private void updateWorkingSet(WriteOperation operation, ApiResponse response) {
         synchronized (replayCandidates) {
-            replayCandidates.add(new ReplayCandidate(operation));
+            replayCandidates.add(operation);
             if (replayCandidates.size() > MAX_REPLAY_CANDIDATES) {
                 replayCandidates.remove(0);
             }
@@ -288,24 +270,17 @@ final class ChaosWorkload {
             }
         } else if (operation instanceof ChangeNode change && change.action() == NodeLifecycleModel.Request.REMOVE) {
             synchronized (liveNodes) {
-                // Keep some removed nodes in the working set, so that clients also operate on nodes that no longer
-                // exist.
-                if (response.ok() ? change.node().id().hashCode() % 3 != 0 : true) {
+                // Keep some removed nodes, so that clients also operate on nodes that no longer exist.
+                if (!response.ok() || change.node().id().hashCode() % 3 != 0) {
                     liveNodes.remove(change.node());
                 }
             }
         }
     }
 
-    private @Nullable CreatedToken randomRecentToken(Random random) {
-        synchronized (recentTokens) {
-            return recentTokens.isEmpty() ? null : recentTokens.get(random.nextInt(recentTokens.size()));
-        }
-    }
-
-    private @Nullable AdmittedNode randomLiveNode(Random random) {
-        synchronized (liveNodes) {
-            return liveNodes.isEmpty() ? null : liveNodes.get(random.nextInt(liveNodes.size()));
+    private static <T> @Nullable T randomElement(List<T> sharedList, Random random) {
+        synchronized (sharedList) {
+            return sharedList.isEmpty() ? null : sharedList.get(random.nextInt(sharedList.size()));
         }
     }
 
@@ -317,17 +292,14 @@ final class ChaosWorkload {
 
     /** Replays a completed request, which must return the same result. */
     private void replayRequest(FabricNode host, Random random) {
-        ReplayCandidate candidate;
-        synchronized (replayCandidates) {
-            if (replayCandidates.isEmpty()) {
-                return;
-            }
-            candidate = replayCandidates.get(random.nextInt(replayCandidates.size()));
+        WriteOperation operation = randomElement(replayCandidates, random);
+        if (operation == null) {
+            return;
         }
-        ApiRequest request = candidate.operation().request();
+        ApiRequest request = operation.request();
         long invoked = System.nanoTime();
         if (apiClient.sendOnce(host, request) instanceof ApiResponse response) {
-            String result = candidate.operation().idempotentResult(response);
+            String result = operation.idempotentResult(response);
             if (!result.isEmpty()) {
                 recorder.replays.increment();
                 recorder.recordResponse(request.requestId(), invoked, System.nanoTime(), result);
@@ -335,7 +307,7 @@ final class ChaosWorkload {
         }
     }
 
-    /** Reads one object through the list endpoint, because only list responses indicate whether they are stale. */
+    /** Reads one object through the list endpoint, because only lists say whether a quorum confirmed them. */
     private RequestOutcome listOne(FabricNode host, String resource, String id) {
         String cursor = id.substring(0, id.length() - 1);
         return apiClient.sendOnce(
@@ -361,11 +333,7 @@ final class ChaosWorkload {
         }
     }
 
-    /**
-     * Records a read of a token in its history.
-     *
-     * @param row the token's row, or another token's row if this one does not exist
-     */
+    /** Records a token read for the linearizability check. A row with another ID means that it was not found. */
     void recordTokenRead(CreatedToken token, JsonNode row, long invoked, long returned) {
         boolean exists = row.path("id").asString("").equals(token.id());
         JoinTokenModel.Response observed = exists
@@ -386,11 +354,7 @@ final class ChaosWorkload {
         }
     }
 
-    /**
-     * Records a read of a node in its history.
-     *
-     * @param row the node's row, or another node's row if this one does not exist
-     */
+    /** Records a node read for the linearizability check. A row with another ID means that it was not found. */
     void recordNodeRead(AdmittedNode node, JsonNode row, long invoked, long returned) {
         NodeLifecycleModel.Response observed = NodeLifecycleModel.Response.NOT_FOUND;
         if (row.path("id").asString("").equals(node.id())) {
@@ -455,9 +419,7 @@ final class ChaosWorkload {
         }
     }
 
-    /**
-     * Retries all pending requests until each has a response. Call this after {@link #stop}, with all managers healthy.
-     */
+    /** Retries all pending requests until each has a response. Call after {@link #stop}, with healthy managers. */
     void resolveAll(Duration timeout) {
         Random random = new Random(seed);
         long deadline = System.nanoTime() + timeout.toNanos();
@@ -472,7 +434,6 @@ final class ChaosWorkload {
         }
     }
 
-    /** Returns the number of requests whose outcome is still indeterminate. */
     int pendingCount() {
         return pending.size();
     }

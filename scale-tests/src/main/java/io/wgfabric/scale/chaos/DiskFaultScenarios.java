@@ -21,19 +21,15 @@ final class DiskFaultScenarios {
         return Pattern.compile("fabric: this manager stopped: .*(" + cause + ").*check the disk.*fabric server run");
     }
 
-    private final ChaosTestHarness campaign;
+    private final ChaosTestHarness harness;
     private final ChaosCluster cluster;
 
-    DiskFaultScenarios(ChaosTestHarness campaign) {
-        this.campaign = campaign;
-        this.cluster = campaign.cluster;
+    DiskFaultScenarios(ChaosTestHarness harness) {
+        this.harness = harness;
+        this.cluster = harness.cluster;
     }
 
-    /**
-     * Fills a manager's disk, checks that the manager halts, then frees the space and restarts it.
-     *
-     * @param onLeader whether to target the leader or a follower
-     */
+    /** Fills a manager's disk, checks that the manager halts, then frees the space and restarts it. */
     String injectDiskFull(boolean onLeader) {
         FabricNode host = cluster.selectVictim(onLeader);
         host.local().logEvent("Injecting fault: disk full");
@@ -44,10 +40,7 @@ final class DiskFaultScenarios {
         return "disk full on " + (onLeader ? "leader " : "follower ") + host;
     }
 
-    /**
-     * Runs the same check as {@link #injectDiskFull} with a failing disk. Also checks that a manager started on the
-     * read-only disk exits and reports the cause.
-     */
+    /** Makes a manager's disk fail, and checks that the manager halts and refuses to start until it is repaired. */
     String injectDiskFailure(boolean onLeader) {
         FabricNode host = cluster.selectVictim(onLeader);
         host.local().logEvent("Injecting fault: disk failure");
@@ -58,7 +51,7 @@ final class DiskFaultScenarios {
         int status = host.machine().awaitExit();
         boolean reportedCause = host.tailOutput(20).stream().anyMatch(line -> line.contains("Read-only file system"));
         if (status == 0 || !reportedCause) {
-            campaign.recorder.recordViolation(
+            harness.recorder.recordViolation(
                     host + " should fail and report the read-only disk, but exited with status " + status
                             + " and output " + host.tailOutput(20));
         }
@@ -72,13 +65,13 @@ final class DiskFaultScenarios {
         List<String> output = host.tailOutput(20);
         if (status == 0
                 || output.stream().noneMatch(line -> message.matcher(line).find())) {
-            campaign.recorder.recordViolation(host + " should halt and report the disk fault, but exited with status "
+            harness.recorder.recordViolation(host + " should halt and report the disk fault, but exited with status "
                     + status + " and output " + output);
         }
-        long acknowledgedBefore = campaign.recorder.ok.sum();
+        long acknowledgedBefore = harness.recorder.ok.sum();
         Await.until(
                 "writes to continue without " + host,
-                () -> campaign.recorder.ok.sum() >= acknowledgedBefore + MIN_WRITES_DURING_FAULT);
+                () -> harness.recorder.ok.sum() >= acknowledgedBefore + MIN_WRITES_DURING_FAULT);
     }
 
     private void restart(FabricNode host) {

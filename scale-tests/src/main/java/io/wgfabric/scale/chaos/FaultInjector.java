@@ -13,30 +13,18 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * Injects temporary process, network and clock faults. Each method returns after its fault has been healed.
- * Thread-safe.
- */
+/** Injects process, network and clock faults. Each method returns once its fault is healed. Thread-safe. */
 final class FaultInjector {
 
-    /**
-     * Whether to also inject manager address changes and clock jumps of days and decades. Enabled by
-     * {@code -Dchaos.rare=true}.
-     */
+    /** Whether to also inject manager address changes and clock jumps of days and decades. */
     static final boolean RARE_FAULTS = Boolean.getBoolean("chaos.rare");
 
-    /**
-     * The offsets by which a clock fault shifts a manager's clock. They range from within the certificate skew
-     * tolerance to beyond the lifetime of a cached response, a token and a manager.
-     */
+    /** The offsets by which a manager's clock is shifted, from within the tolerated skew to beyond every expiry. */
     private static final List<Duration> CLOCK_JUMPS = RARE_FAULTS
             ? List.of(Duration.ofSeconds(20), Duration.ofSeconds(61), Duration.ofDays(2), Duration.ofDays(50 * 365))
             : List.of(Duration.ofSeconds(20), Duration.ofSeconds(61));
 
-    /**
-     * The minimum duration of a long network fault. It must exceed the 6 s after which JGroups suspects a member and
-     * closes its connections.
-     */
+    /** The minimum duration of a long network fault, well beyond the 6 s after which JGroups suspects a member. */
     private static final int LONG_FAULT_MIN_MILLIS = 12_000;
 
     private static final int LONG_FAULT_MAX_MILLIS = 60_000;
@@ -45,12 +33,7 @@ final class FaultInjector {
     private final ChaosCluster cluster;
     private final int maxLongFaultMillis;
 
-    /**
-     * Creates an injector.
-     *
-     * @param runDuration the duration of the whole run; longer runs get longer partitions, in which TCP backs off
-     *     further
-     */
+    /** Creates an injector whose network partitions last longer in longer runs, so that TCP backs off further. */
     FaultInjector(ChaosCluster cluster, Duration runDuration) {
         this.cluster = cluster;
         maxLongFaultMillis = (int) Math.min(
@@ -66,10 +49,7 @@ final class FaultInjector {
         victims.forEach(host -> cluster.awaitServing(host));
     }
 
-    /**
-     * Restarts managers on new addresses, as after network renumbering. If several move, each is given the others' new
-     * addresses.
-     */
+    /** Restarts managers on new addresses. If several move, each is given the new addresses of the others. */
     void changeAddresses(Set<FabricNode> victims) {
         victims.forEach(host -> host.local().process().destroyForcibly());
         victims.forEach(FabricNode::kill);
@@ -148,7 +128,6 @@ final class FaultInjector {
         victims.forEach(host -> cluster.linkFaults.setDegraded(host.host(), false));
     }
 
-    /** Shifts the clocks of running managers, then resets them. */
     void skewClocks(Set<FabricNode> victims, Random random) {
         long jumpSeconds = CLOCK_JUMPS.get(random.nextInt(CLOCK_JUMPS.size())).toSeconds();
         long offsetSeconds = random.nextBoolean() ? jumpSeconds : -jumpSeconds;

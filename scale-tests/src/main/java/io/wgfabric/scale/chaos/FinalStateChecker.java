@@ -88,14 +88,9 @@ final class FinalStateChecker {
         Set<String> fixedAddresses = new HashSet<>();
         recorder.tokens.values().forEach(token -> {
             if (token.address() != null && fixedAddresses.add(token.address())) {
+                var holder = new AddressLeaseModel.CurrentHolder(namesByAddress.get(token.address()));
                 recorder.addressHistories.add(
-                        token.address(),
-                        Operation.of(
-                                "look",
-                                invoked,
-                                returned,
-                                new AddressLeaseModel.Read(),
-                                new AddressLeaseModel.CurrentHolder(namesByAddress.get(token.address()))));
+                        token.address(), Operation.of("look", invoked, returned, new AddressLeaseModel.Read(), holder));
             }
         });
     }

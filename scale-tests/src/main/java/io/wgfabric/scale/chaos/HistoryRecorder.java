@@ -15,17 +15,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Records the responses that chaos test clients receive, as operation histories, and any violations found. Thread-safe.
- */
+/** Records the responses that chaos test clients receive, and any consistency violations. Thread-safe. */
 final class HistoryRecorder {
-    /**
-     * A join token whose creation was acknowledged.
-     *
-     * @param key the ID of the request that created it
-     * @param text the encoded token
-     * @param address a fixed address, or null
-     */
+    /** A join token that a manager has created. {@code key} is the ID of the creating request. */
     record CreatedToken(
             String key,
             String id,
@@ -33,18 +25,10 @@ final class HistoryRecorder {
             int uses,
             @Nullable String address) {}
 
-    /**
-     * A node whose join was acknowledged.
-     *
-     * @param name the unique name that it requested
-     */
+    /** A node whose join a manager has acknowledged. */
     record AdmittedNode(String name, String id, String address, CreatedToken token) {}
 
-    /**
-     * An entry that the audit log must contain.
-     *
-     * @param outcome the required outcome, or null if any outcome is allowed
-     */
+    /** An entry that the audit log must contain. A null {@code outcome} matches any result. */
     record ExpectedAuditEntry(String request, @Nullable String outcome) {}
 
     final PerObjectOperationHistories<JoinTokenModel.TokenState, JoinTokenModel.Request, JoinTokenModel.Response>
@@ -58,7 +42,6 @@ final class HistoryRecorder {
 
     final Map<String, CreatedToken> tokens = new ConcurrentHashMap<>();
     final Map<String, AdmittedNode> nodes = new ConcurrentHashMap<>();
-    /** Node IDs by address, taken from join responses. */
     private final Map<String, String> nodeIdsByAddress = new ConcurrentHashMap<>();
 
     private final Map<Long, String> digestsByRevision = new ConcurrentHashMap<>();
@@ -88,18 +71,12 @@ final class HistoryRecorder {
         return List.copyOf(violations);
     }
 
-    /**
-     * Returns the highest revision that any quorum-confirmed read has returned. No later read may return a lower one.
-     */
+    /** Returns the highest state revision of any quorum-confirmed read. No later read may return a lower one. */
     long highestRevision() {
         return highestRevision.get();
     }
 
-    /**
-     * Records a quorum-confirmed read and checks that it is not stale.
-     *
-     * @param minRevision the highest known revision when the read was invoked
-     */
+    /** Checks that a quorum-confirmed read returned at least the highest revision known when it started. */
     void recordRead(long minRevision, long revision, String source) {
         if (revision < minRevision) {
             recordViolation("stale read: " + source + " returned revision " + revision + ", but revision " + minRevision
@@ -108,10 +85,7 @@ final class HistoryRecorder {
         highestRevision.accumulateAndGet(revision, Math::max);
     }
 
-    /**
-     * Records the state digest from a manager's status, if present. A busy manager may not have hashed a large state
-     * yet.
-     */
+    /** Records the state hash from a manager's status. A busy manager may not have computed one yet. */
     void recordDigest(String manager, JsonNode status) {
         String digest = status.path("digest").asString("");
         if (!digest.isEmpty()) {
@@ -128,7 +102,6 @@ final class HistoryRecorder {
         }
     }
 
-    /** Records the response to a request or to one of its retries. */
     void recordResponse(String request, long invoked, long returned, String response) {
         responseHistories.add(request, Operation.of("client", invoked, returned, request, response));
     }

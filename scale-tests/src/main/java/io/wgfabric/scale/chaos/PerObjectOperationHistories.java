@@ -9,10 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
-/**
- * The operation histories of independent objects of one type, each checked separately for linearizability. Thread-safe.
- */
+/** Checks linearizability separately for each object of one type, such as each token. Thread-safe. */
 final class PerObjectOperationHistories<S, I, O> {
     /** The limit on model steps when checking one object. A few hundred are typically needed. */
     private static final long MAX_MODEL_STEPS = 2_000_000;
@@ -30,18 +29,10 @@ final class PerObjectOperationHistories<S, I, O> {
         histories.computeIfAbsent(key, name -> new OperationHistory<>()).add(operation);
     }
 
-    /**
-     * The totals of one linearizability check.
-     *
-     * @param inconclusive the number of objects whose check exceeded the step limit
-     */
+    /** The totals of one linearizability check. {@code inconclusive} counts objects that exceeded the step limit. */
     record CheckSummary(int objects, int operations, int inconclusive) {}
 
-    /**
-     * Checks every history for linearizability.
-     *
-     * @param onViolation receives a description of each history that is not linearizable
-     */
+    /** Checks every history and passes a description of each non-linearizable one to {@code onViolation}. */
     CheckSummary check(Consumer<String> onViolation) {
         int operations = 0;
         int inconclusive = 0;
@@ -61,8 +52,6 @@ final class PerObjectOperationHistories<S, I, O> {
     }
 
     private String format(List<Operation<I, O>> operations) {
-        StringBuilder text = new StringBuilder();
-        operations.forEach(operation -> text.append("\n    ").append(operation));
-        return text.toString();
+        return operations.stream().map(operation -> "\n    " + operation).collect(Collectors.joining());
     }
 }

@@ -31,7 +31,6 @@ final class RandomFaultScheduler {
     private static final int MIN_CLUSTER_SIZE = 3;
     private static final int MAX_CLUSTER_SIZE = 5;
 
-    /** The types of fault that can be injected. */
     private enum FaultType {
         KILL(true, false),
         KILL_LEADER(true, false),
@@ -90,7 +89,6 @@ final class RandomFaultScheduler {
     private volatile @Nullable WriteOutageTracker outages;
     private volatile boolean stopped;
 
-    /** Creates a fault scheduler for a run of the given total duration. */
     RandomFaultScheduler(ChaosCluster cluster, HistoryRecorder recorder, Duration runDuration, long seed) {
         this.cluster = cluster;
         this.recorder = recorder;
@@ -114,7 +112,6 @@ final class RandomFaultScheduler {
         }
     }
 
-    /** Returns a human-readable description of the active faults. */
     String describeActiveFaults() {
         return activeFaults.stream()
                 .map(fault -> fault.type().label() + " "
@@ -125,12 +122,10 @@ final class RandomFaultScheduler {
                 .collect(Collectors.joining(", "));
     }
 
-    /** Returns how many faults of each type have been injected. */
     synchronized Map<String, Integer> faultCounts() {
         return new TreeMap<>(faultCounts);
     }
 
-    /** Returns the total number of faults injected so far. */
     synchronized int totalFaults() {
         return faultCounts.values().stream().mapToInt(Integer::intValue).sum();
     }
@@ -189,10 +184,7 @@ final class RandomFaultScheduler {
         return true;
     }
 
-    /**
-     * Releases the permit that serializes membership changes, if the given fault type holds it. Only one change runs at
-     * a time, and never while a majority is down.
-     */
+    /** Releases the permit that keeps membership changes and majority faults from overlapping, if held. */
     private void releaseMembershipPermit(FaultType type) {
         if (type.changesMembership() || type.affectsMajority) {
             membershipPermit.release();
@@ -263,10 +255,7 @@ final class RandomFaultScheduler {
         }
     }
 
-    /**
-     * Wipes managers' disks. A manager that lost its data must not act under its old ID, so it must fail to start and
-     * then rejoin as a new member.
-     */
+    /** Wipes managers' disks, checks that they then refuse to start, and joins them again as new members. */
     private void wipeDisks(Set<FabricNode> victims) {
         for (FabricNode host : victims) {
             host.kill();
@@ -285,8 +274,7 @@ final class RandomFaultScheduler {
     private void replace(Set<FabricNode> victims) {
         for (FabricNode host : victims) {
             decommission(host);
-            List<FabricNode> spareHosts = cluster.spareHosts();
-            cluster.join(spareHosts.get(0));
+            cluster.join(cluster.spareHosts().get(0));
         }
     }
 
@@ -301,8 +289,7 @@ final class RandomFaultScheduler {
     }
 
     private void resize() {
-        List<FabricNode> members = cluster.members();
-        if (members.size() >= MAX_CLUSTER_SIZE) {
+        if (cluster.members().size() >= MAX_CLUSTER_SIZE) {
             while (cluster.members().size() > MIN_CLUSTER_SIZE) {
                 decommissionOne();
                 FaultInjector.sleep(100);
@@ -315,10 +302,7 @@ final class RandomFaultScheduler {
         }
     }
 
-    /**
-     * Removes one manager that has no active fault. A faulty manager might be unable to exit, which would block the
-     * wait for it.
-     */
+    /** Removes one manager that has no active fault, because a faulty one might be unable to exit. */
     private void decommissionOne() {
         ActiveFault removal;
         synchronized (activeFaults) {

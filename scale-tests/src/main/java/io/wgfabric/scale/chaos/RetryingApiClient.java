@@ -12,35 +12,20 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/**
- * An API client for chaos tests that tries its preferred manager first, then random ones, always with the same request
- * ID. Thread-safe.
- */
+/** An API client that retries a request on random managers, always with the same request ID. Thread-safe. */
 final class RetryingApiClient {
     private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(40);
 
-    /**
-     * An HTTP request to a manager.
-     *
-     * @param requestId the idempotency key
-     */
     record ApiRequest(
             String method,
             String path,
             String requestId,
             @Nullable Object body) {}
 
-    /**
-     * What a client knows about a request: it got a response, the request definitely failed, or the outcome is
-     * indeterminate.
-     */
+    /** The result of sending a request: a response, a definite failure, or unknown. */
     sealed interface RequestOutcome {}
 
-    /**
-     * A definite response, which either accepts or rejects the request.
-     *
-     * @param problemType the last segment of the problem type, or empty
-     */
+    /** A response that accepts or rejects a request. {@code problemType} is the rejection's code, or empty. */
     record ApiResponse(int status, JsonNode body, String problemType) implements RequestOutcome {
         boolean ok() {
             return status < 300;
@@ -61,7 +46,6 @@ final class RetryingApiClient {
         this.recorder = recorder;
     }
 
-    /** Sends a request to one manager without retrying. */
     RequestOutcome sendOnce(FabricNode host, ApiRequest request) {
         return classify(cluster.fabric
                 .restClient()
@@ -91,7 +75,6 @@ final class RetryingApiClient {
         return new ApiResponse(response.status(), body, problemType);
     }
 
-    /** Retries a request until it gets a response or the timeout expires. */
     RequestOutcome sendWithRetry(FabricNode preferredHost, ApiRequest request, Random random, Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
         boolean indeterminate = false;

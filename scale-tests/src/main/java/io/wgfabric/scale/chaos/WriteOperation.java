@@ -7,13 +7,14 @@ import io.wgfabric.scale.chaos.RetryingApiClient.ApiResponse;
 interface WriteOperation {
     ApiRequest request();
 
-    /** Returns the request ID as it appears in the audit log. */
-    String auditRequestId();
+    String requestId();
 
-    /**
-     * Returns the part of a response that must be identical on every retry, or an empty string if the response reflects
-     * the current state.
-     */
+    /** Returns the request ID as it appears in the audit log. */
+    default String auditRequestId() {
+        return requestId();
+    }
+
+    /** Returns the part of a response that must be the same on every retry, or "" if there is none. */
     String idempotentResult(ApiResponse response);
 
     void recordResponse(HistoryRecorder recorder, long invoked, long returned, ApiResponse response);

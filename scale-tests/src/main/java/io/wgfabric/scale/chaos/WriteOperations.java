@@ -1,5 +1,12 @@
 package io.wgfabric.scale.chaos;
 
+import static io.wgfabric.simulation.history.NodeLifecycleModel.Request.JOIN;
+import static io.wgfabric.simulation.history.NodeLifecycleModel.Request.READ;
+import static io.wgfabric.simulation.history.NodeLifecycleModel.Request.REMOVE;
+import static io.wgfabric.simulation.history.NodeLifecycleModel.Response.NOT_FOUND;
+import static io.wgfabric.simulation.history.NodeLifecycleModel.Response.OK;
+import static java.util.Map.entry;
+
 import io.wgfabric.api.common.Bytes;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.crypto.Certificates;
@@ -21,7 +28,7 @@ import java.util.Map;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/** The write operations of the chaos workload. */
+/** The API writes that chaos test clients send: creating and revoking tokens, and joining and changing nodes. */
 final class WriteOperations {
     private WriteOperations() {}
 
@@ -30,11 +37,7 @@ final class WriteOperations {
 
     private static final Bytes CSR = Certificates.createCsr(TLS_KEYS);
 
-    /**
-     * Creates a join token.
-     *
-     * @param address a fixed address for the joining node, or null
-     */
+    /** Creates a join token, optionally with a fixed address for the joining node. */
     record CreateToken(String requestId, int uses, @Nullable String address) implements WriteOperation {
         @Override
         public ApiRequest request() {
@@ -50,11 +53,6 @@ final class WriteOperations {
         }
 
         @Override
-        public String auditRequestId() {
-            return requestId;
-        }
-
-        @Override
         public String idempotentResult(ApiResponse response) {
             return response.ok() ? response.body().path("id").asString("") : response.problemType();
         }
@@ -65,10 +63,9 @@ final class WriteOperations {
                 String id = response.body().path("id").asString("");
                 String text = response.body().path("token").asString("");
                 recorder.tokens.putIfAbsent(requestId, new CreatedToken(requestId, id, text, uses, address));
+                var create = new JoinTokenModel.Create(uses);
                 recorder.tokenHistories.add(
-                        requestId,
-                        Operation.of(
-                                "create", invoked, returned, new JoinTokenModel.Create(uses), new JoinTokenModel.Ok()));
+                        requestId, Operation.of("create", invoked, returned, create, new JoinTokenModel.Ok()));
             } else if (!response.problemType().equals("address-taken") || address == null) {
                 recorder.recordViolation("token creation was unexpectedly rejected: " + response);
             }
@@ -81,34 +78,20 @@ final class WriteOperations {
         }
     }
 
-    /**
-     * Joins a new node.
-     *
-     * @param seed the seed for its WireGuard keys
-     */
+    /** Joins a new node whose WireGuard keys are generated from {@code seed}. */
     record JoinNode(String requestId, CreatedToken token, long seed) implements WriteOperation {
         @Override
         public ApiRequest request() {
             Random random = new Random(seed);
-            return new ApiRequest(
-                    "POST",
-                    "/v1/join",
-                    requestId,
-                    Map.of(
-                            "request",
-                            requestId,
-                            "token",
-                            token.text(),
-                            "role",
-                            Role.PEER,
-                            "name",
-                            requestId,
-                            "keys",
-                            Map.of("main", randomPublicKey(random), "spare", randomPublicKey(random)),
-                            "endpoints",
-                            Map.of("addresses", List.of(), "mainPort", 51_820, "sparePort", 51_821),
-                            "certificateRequest",
-                            CSR));
+            Map<String, Object> body = Map.ofEntries(
+                    entry("request", requestId),
+                    entry("token", token.text()),
+                    entry("role", Role.PEER),
+                    entry("name", requestId),
+                    entry("keys", Map.of("main", randomPublicKey(random), "spare", randomPublicKey(random))),
+                    entry("endpoints", Map.of("addresses", List.of(), "mainPort", 51_820, "sparePort", 51_821)),
+                    entry("certificateRequest", CSR));
+            return new ApiRequest("POST", "/v1/join", requestId, body);
         }
 
         private static String randomPublicKey(Random random) {
@@ -120,18 +103,12 @@ final class WriteOperations {
         /** Returns the ID under which the audit log records this join, derived as in {@code NodeAdmission}. */
         @Override
         public String auditRequestId() {
-            return "join:"
-                    + Bytes.sha256(
-                                    requestId.getBytes(StandardCharsets.UTF_8),
-                                    new byte[1],
-                                    TLS_KEYS.getPublic().getEncoded())
-                            .hex();
+            byte[] id = requestId.getBytes(StandardCharsets.UTF_8);
+            byte[] publicKey = TLS_KEYS.getPublic().getEncoded();
+            return "join:" + Bytes.sha256(id, new byte[1], publicKey).hex();
         }
 
-        /**
-         * Returns whether the node has been removed since it joined. Such a response shows only that the join
-         * succeeded.
-         */
+        /** Returns whether the join succeeded but the node has been removed since. */
         private static boolean isNodeRemoved(ApiResponse response) {
             return response.problemType().equals("node-unknown");
         }
@@ -157,25 +134,14 @@ final class WriteOperations {
             boolean addressTaken = response.problemType().equals("address-taken");
             boolean joined = tokenResponse instanceof JoinTokenModel.Ok;
             if (joined) {
-                recorder.nodeHistories.add(
-                        requestId,
-                        Operation.of(
-                                "join",
-                                invoked,
-                                returned,
-                                NodeLifecycleModel.Request.JOIN,
-                                NodeLifecycleModel.Response.OK));
+                recorder.nodeHistories.add(requestId, Operation.of("join", invoked, returned, JOIN, OK));
             }
             String fixedAddress = token.address();
             if (fixedAddress != null && (joined || addressTaken)) {
-                recorder.addressHistories.add(
-                        fixedAddress,
-                        Operation.of(
-                                "join",
-                                invoked,
-                                returned,
-                                new AddressLeaseModel.Acquire(requestId),
-                                addressTaken ? new AddressLeaseModel.Rejection() : new AddressLeaseModel.Ok()));
+                var acquire = new AddressLeaseModel.Acquire(requestId);
+                AddressLeaseModel.Response result =
+                        addressTaken ? new AddressLeaseModel.Rejection() : new AddressLeaseModel.Ok();
+                recorder.addressHistories.add(fixedAddress, Operation.of("join", invoked, returned, acquire, result));
             }
             if (response.ok()) {
                 recordJoinedNode(recorder, response);
@@ -210,8 +176,7 @@ final class WriteOperations {
         public void recordIndeterminate(HistoryRecorder recorder, long invoked) {
             recorder.tokenHistories.add(
                     token.key(), Operation.indeterminate(requestId, invoked, new JoinTokenModel.Use(requestId)));
-            recorder.nodeHistories.add(
-                    requestId, Operation.indeterminate("join", invoked, NodeLifecycleModel.Request.JOIN));
+            recorder.nodeHistories.add(requestId, Operation.indeterminate("join", invoked, JOIN));
             if (token.address() != null) {
                 recorder.addressHistories.add(
                         token.address(),
@@ -227,11 +192,6 @@ final class WriteOperations {
         }
 
         @Override
-        public String auditRequestId() {
-            return requestId;
-        }
-
-        @Override
         public String idempotentResult(ApiResponse response) {
             return response.ok() ? "revoked" : response.problemType();
         }
@@ -242,14 +202,10 @@ final class WriteOperations {
                 recorder.recordViolation("token revocation was unexpectedly rejected: " + response);
                 return;
             }
+            JoinTokenModel.Response result =
+                    response.ok() ? new JoinTokenModel.Ok() : new JoinTokenModel.TokenNotFound();
             recorder.tokenHistories.add(
-                    token.key(),
-                    Operation.of(
-                            "revoke",
-                            invoked,
-                            returned,
-                            new JoinTokenModel.Revoke(),
-                            response.ok() ? new JoinTokenModel.Ok() : new JoinTokenModel.TokenNotFound()));
+                    token.key(), Operation.of("revoke", invoked, returned, new JoinTokenModel.Revoke(), result));
         }
 
         @Override
@@ -259,11 +215,7 @@ final class WriteOperations {
         }
     }
 
-    /**
-     * Quarantines, releases or removes a node.
-     *
-     * @param action the change to make
-     */
+    /** Quarantines, releases or removes a node. */
     record ChangeNode(String requestId, AdmittedNode node, NodeLifecycleModel.Request action)
             implements WriteOperation {
         @Override
@@ -277,18 +229,9 @@ final class WriteOperations {
             };
         }
 
-        @Override
-        public String auditRequestId() {
-            return requestId;
-        }
-
-        /**
-         * Returns whether the response reflects the node's current state. Quarantine and release responses do, and the
-         * node may have been removed since.
-         */
+        /** Returns whether a quarantine or release found the node removed, which says nothing about the change. */
         private boolean reflectsCurrentState(ApiResponse response) {
-            return action != NodeLifecycleModel.Request.REMOVE
-                    && response.problemType().equals("node-unknown");
+            return action != REMOVE && response.problemType().equals("node-unknown");
         }
 
         @Override
@@ -305,13 +248,7 @@ final class WriteOperations {
                 // Whether or not the change was committed, the node no longer existed when the response was built.
                 recorder.nodeHistories.add(node.name(), Operation.indeterminate(action.name(), invoked, action));
                 recorder.nodeHistories.add(
-                        node.name(),
-                        Operation.of(
-                                action.name(),
-                                invoked,
-                                returned,
-                                NodeLifecycleModel.Request.READ,
-                                NodeLifecycleModel.Response.NOT_FOUND));
+                        node.name(), Operation.of(action.name(), invoked, returned, READ, NOT_FOUND));
                 return;
             }
             NodeLifecycleModel.Response outcome = outcome(response);
@@ -320,26 +257,20 @@ final class WriteOperations {
                 return;
             }
             recorder.nodeHistories.add(node.name(), Operation.of(action.name(), invoked, returned, action, outcome));
-            if (action == NodeLifecycleModel.Request.REMOVE
-                    && outcome == NodeLifecycleModel.Response.OK
-                    && node.token().address() != null) {
+            String address = node.token().address();
+            if (action == REMOVE && outcome == OK && address != null) {
+                var release = new AddressLeaseModel.Release(node.name());
                 recorder.addressHistories.add(
-                        node.token().address(),
-                        Operation.of(
-                                "remove",
-                                invoked,
-                                returned,
-                                new AddressLeaseModel.Release(node.name()),
-                                new AddressLeaseModel.Ok()));
+                        address, Operation.of("remove", invoked, returned, release, new AddressLeaseModel.Ok()));
             }
         }
 
         private static NodeLifecycleModel.@Nullable Response outcome(ApiResponse response) {
             if (response.ok()) {
-                return NodeLifecycleModel.Response.OK;
+                return OK;
             }
             return switch (response.problemType()) {
-                case "node-unknown" -> NodeLifecycleModel.Response.NOT_FOUND;
+                case "node-unknown" -> NOT_FOUND;
                 case "node-wrong-state" -> NodeLifecycleModel.Response.WRONG_STATE;
                 default -> null;
             };
@@ -348,7 +279,7 @@ final class WriteOperations {
         @Override
         public void recordIndeterminate(HistoryRecorder recorder, long invoked) {
             recorder.nodeHistories.add(node.name(), Operation.indeterminate(action.name(), invoked, action));
-            if (action == NodeLifecycleModel.Request.REMOVE && node.token().address() != null) {
+            if (action == REMOVE && node.token().address() != null) {
                 recorder.addressHistories.add(
                         node.token().address(),
                         Operation.indeterminate("remove", invoked, new AddressLeaseModel.Release(node.name())));

@@ -13,11 +13,7 @@ import java.util.function.Supplier;
 final class WriteOutageTracker {
     private static final int MAX_OUTAGES = 5;
 
-    /**
-     * A period without acknowledged writes.
-     *
-     * @param atSeconds when it ended, relative to the start of tracking
-     */
+    /** A period without acknowledged writes, which ended {@code atSeconds} after tracking started. */
     record Outage(double seconds, double atSeconds, String activeFaults) {}
 
     private final Supplier<String> activeFaults;
@@ -28,11 +24,6 @@ final class WriteOutageTracker {
     private double longestSeconds;
     private final List<Outage> longestWithQuorum = new ArrayList<>();
 
-    /**
-     * Creates a tracker.
-     *
-     * @param activeFaults supplies a human-readable description of the active faults
-     */
     WriteOutageTracker(Supplier<String> activeFaults) {
         this.activeFaults = activeFaults;
         startNanos = System.nanoTime();
@@ -58,7 +49,6 @@ final class WriteOutageTracker {
         lastWriteNanos = now;
     }
 
-    /** Records whether a quorum is up and connected from now on. */
     synchronized void setHasQuorum(boolean available) {
         if (available == hasQuorum) {
             return;

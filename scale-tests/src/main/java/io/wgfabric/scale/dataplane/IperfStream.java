@@ -3,7 +3,6 @@ package io.wgfabric.scale.dataplane;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.TestClusterException;
-import io.wgfabric.simulation.netns.NamespaceHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,18 +21,13 @@ import java.util.regex.Pattern;
 final class IperfStream implements AutoCloseable {
     static final Duration INTERVAL = Duration.ofMillis(100);
 
-    /**
-     * The target bit rate. It is low enough for two busy cores to encrypt, so no packets are dropped for lack of CPU.
-     */
+    /** The iperf3 target bit rate, low enough that no packets are dropped for lack of CPU. */
     private static final String RATE = "5M";
 
     private static final Pattern INTERVAL_LINE =
             Pattern.compile("^\\[ *\\d+\\] +([\\d.]+)-([\\d.]+) +sec +([\\d.]+) ([KMG]?)Bytes .*");
 
-    /**
-     * The maximum duration of an iperf3 output line that counts as one reporting interval, not as a summary. An
-     * interval can overrun if iperf3 waits for a CPU, but summary lines cover more.
-     */
+    /** The duration that separates iperf3's periodic report lines, which can overrun, from its summary lines. */
     private static final double MAX_INTERVAL_SECONDS = 0.45;
 
     private final List<Process> processes = new ArrayList<>();
@@ -43,21 +37,14 @@ final class IperfStream implements AutoCloseable {
         this.log = log;
     }
 
-    /** Starts a stream and waits until data is flowing. */
     static IperfStream between(FabricNode from, FabricNode to, Path directory) {
         IperfStream stream =
                 new IperfStream(directory.resolve("iperf3-" + from + "-" + to + "-" + System.nanoTime() + ".log"));
-        NamespaceHost receiver = to.host();
-        stream.processes.add(receiver.spawn(
-                Map.of(),
-                stream.log,
-                List.of("iperf3", "-s", "-1", "-f", "k", "-i", formatSeconds(INTERVAL), "--forceflush")));
+        var server = List.of("iperf3", "-s", "-1", "-f", "k", "-i", formatSeconds(INTERVAL), "--forceflush");
+        stream.processes.add(to.host().spawn(Map.of(), stream.log, server));
         stream.awaitOutput("Server listening", 1);
-        stream.processes.add(from.host()
-                .spawn(
-                        Map.of(),
-                        directory.resolve("iperf3-client.log"),
-                        List.of("iperf3", "-c", to.v4().toString(), "-t", "86400", "-b", RATE, "-l", "2K")));
+        var client = List.of("iperf3", "-c", to.v4().toString(), "-t", "86400", "-b", RATE, "-l", "2K");
+        stream.processes.add(from.host().spawn(Map.of(), directory.resolve("iperf3-client.log"), client));
         stream.awaitOutput("Bytes", 5);
         return stream;
     }
@@ -80,18 +67,12 @@ final class IperfStream implements AutoCloseable {
         }
     }
 
-    /** Returns the number of intervals reported so far. */
     int intervalCount() {
         return parseIntervalBytes(lines()).size();
     }
 
-    /**
-     * The throughput over a range of reporting intervals.
-     *
-     * @param bytes the bytes received in each interval
-     */
+    /** The bytes received in each of several consecutive iperf3 reporting intervals. */
     record IntervalStats(List<Double> bytes) {
-        /** Returns the fewest bytes received in any interval. */
         double minBytes() {
             return bytes.stream().mapToDouble(Double::doubleValue).min().orElse(0);
         }
@@ -102,19 +83,10 @@ final class IperfStream implements AutoCloseable {
         }
 
         String describe() {
-            return String.format(
-                    Locale.ROOT,
-                    "%d intervals of 0.1 s, %.1f Mbit/s, min %.0f KB, %d empty",
-                    bytes.size(),
-                    megabitsPerSecond(),
-                    minBytes() / 1e3,
-                    bytes.stream().filter(count -> count == 0).count());
+            String format = "%d intervals of 0.1 s, %.1f Mbit/s, min %.0f KB, %d empty";
+            long empty = bytes.stream().filter(count -> count == 0).count();
+            return String.format(Locale.ROOT, format, bytes.size(), megabitsPerSecond(), minBytes() / 1e3, empty);
         }
-    }
-
-    /** Returns the statistics from the given interval onward. */
-    IntervalStats since(int startInterval) {
-        return between(startInterval, Integer.MAX_VALUE);
     }
 
     IntervalStats between(int from, int to) {

@@ -19,10 +19,7 @@ final class KeyRotationDriver {
         this.fabric = fabric;
     }
 
-    /**
-     * Rotates a node's keys repeatedly with {@code fabric node rotate}. Returns the time until the managers reported
-     * each rotation as complete.
-     */
+    /** Runs {@code fabric node rotate} repeatedly and returns how long each key rotation took. */
     List<Duration> rotateWithCli(FabricNode node, int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> {
@@ -39,7 +36,6 @@ final class KeyRotationDriver {
         return keys;
     }
 
-    /** Requests a key rotation without waiting for it. */
     void startRotation(FabricNode node) {
         fabric.restClient().sendWithRetry("POST", "/v1/nodes/" + node.name() + "/rotate", null);
     }
@@ -78,7 +74,7 @@ final class KeyRotationDriver {
         return nodeJson.path("keys").isObject() && !nodeJson.hasNonNull("rotation");
     }
 
-    /** Returns the managers' view of a node, or a missing JSON node if no manager responds. */
+    /** Returns a node's JSON from the API, or a missing JSON node if no manager responds. */
     JsonNode fetchNode(FabricNode node) {
         return fabric.restClient().get("/v1/nodes/" + node);
     }

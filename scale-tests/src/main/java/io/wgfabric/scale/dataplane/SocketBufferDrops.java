@@ -16,10 +16,8 @@ record SocketBufferDrops(Map<String, Long> byNode) {
     static SocketBufferDrops of(List<FabricNode> nodes) {
         Map<String, Long> counts = new TreeMap<>();
         for (FabricNode node : nodes) {
-            counts.put(
-                    node.name(),
-                    receiveErrors(
-                            node.host().runChecked("cat", "/proc/net/snmp").out()));
+            String snmp = node.host().runChecked("cat", "/proc/net/snmp").out();
+            counts.put(node.name(), receiveErrors(snmp));
         }
         return new SocketBufferDrops(counts);
     }

@@ -7,8 +7,6 @@ import io.wgfabric.simulation.machine.TestClusterException;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.OutputStreamWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,8 +22,8 @@ final class TcpStallMonitor implements AutoCloseable {
     private TcpStallMonitor(FabricCluster fabric, FabricNode from, FabricNode to) throws IOException {
         List<String> baseCommand = JvmCommands.forMainClass(TcpStallProbeMain.class);
         receiver = to.host().spawnPiped(baseCommand);
-        out = new BufferedReader(new InputStreamReader(receiver.getInputStream(), StandardCharsets.UTF_8));
-        in = new BufferedWriter(new OutputStreamWriter(receiver.getOutputStream(), StandardCharsets.UTF_8));
+        out = receiver.inputReader(StandardCharsets.UTF_8);
+        in = receiver.outputWriter(StandardCharsets.UTF_8);
         if (!"ready".equals(out.readLine())) {
             throw new IOException("TCP probe receiver failed to start");
         }
@@ -42,16 +40,6 @@ final class TcpStallMonitor implements AutoCloseable {
         }
     }
 
-    private double queryMaxStall() throws IOException {
-        in.write("\n");
-        in.flush();
-        String line = out.readLine();
-        if (line == null) {
-            throw new IOException("TCP probe receiver exited unexpectedly");
-        }
-        return Double.parseDouble(line);
-    }
-
     /** Discards the stalls observed so far. */
     void reset() {
         var unused = maxStallMillis();
@@ -60,7 +48,13 @@ final class TcpStallMonitor implements AutoCloseable {
     /** Returns the longest stall since the previous call. */
     double maxStallMillis() {
         try {
-            return queryMaxStall();
+            in.write("\n");
+            in.flush();
+            String line = out.readLine();
+            if (line == null) {
+                throw new IOException("TCP probe receiver exited unexpectedly");
+            }
+            return Double.parseDouble(line);
         } catch (IOException e) {
             throw new TestClusterException("cannot query the TCP probe: " + e.getMessage(), e);
         }

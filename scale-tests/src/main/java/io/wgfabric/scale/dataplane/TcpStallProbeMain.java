@@ -26,11 +26,7 @@ final class TcpStallProbeMain {
 
     private TcpStallProbeMain() {}
 
-    /**
-     * Runs the sender or the receiver.
-     *
-     * @param arguments the receiver's address to run the sender, or none to run the receiver
-     */
+    /** Runs the TCP sender if the receiver's address is given as an argument, and the receiver otherwise. */
     public static void main(String[] arguments) throws IOException {
         if (arguments.length > 0) {
             send(arguments[0]);

@@ -29,16 +29,10 @@ final class TrafficHarness {
     private static final Duration MAX_CONTROL_PERIOD =
             Duration.ofSeconds(Integer.getInteger("fabric.control.seconds", 8));
 
-    /**
-     * The target for the longest TCP stall. It is raised to twice the stall of the undisrupted control period if that
-     * is higher. After a socket buffer overflow, the TCP retransmission alone takes at least 200 ms.
-     */
+    /** The target for the longest TCP stall. It is raised to twice the stall seen without any disruption. */
     private static final double STALL_TARGET_MILLIS = 200;
 
-    /**
-     * The interval at which WireGuard retries a handshake (REKEY_TIMEOUT). A stall this long means that the tunnel was
-     * down, not that the machine was slow.
-     */
+    /** WireGuard's handshake retry interval (REKEY_TIMEOUT). A stall this long means that the tunnel was down. */
     private static final double HANDSHAKE_RETRY_MILLIS = 5_000;
 
     private static @Nullable FabricCluster sharedCluster;
@@ -50,14 +44,8 @@ final class TrafficHarness {
     }
 
     /**
-     * The traffic measurements of one test action.
+     * The packet loss and TCP stalls measured during a test action and an undisturbed control period.
      *
-     * @param flows the UDP flows over the whole measurement
-     * @param tcpPair the nodes that carry the TCP streams, from the first to the second
-     * @param during the iperf3 throughput during the action
-     * @param control the iperf3 throughput during the control period
-     * @param stallMillis the longest stall of the TCP probe during the action
-     * @param controlStallMillis the longest stall of the TCP probe during the control period
      * @param excludedNodes nodes that were deliberately made unreachable, whose losses are ignored
      */
     record TrafficResult(
@@ -90,9 +78,7 @@ final class TrafficHarness {
             return violations;
         }
 
-        /**
-         * Checks the TCP stall against its target, unless a socket buffer overflowed and TCP had to wait to retransmit.
-         */
+        /** Checks the longest TCP stall against its target, unless a socket buffer overflow forced a retransmission. */
         void checkStall(String name) {
             if (drops.count(tcpPair.first()) + drops.count(tcpPair.second()) == 0) {
                 LatencyTarget.check(
@@ -103,23 +89,14 @@ final class TrafficHarness {
         }
 
         String describe() {
-            return UdpTrafficDriver.table(flows)
-                    + String.format(
-                            Locale.ROOT,
-                            "Longest TCP stall: %.0f ms; control period: %.0f ms%n",
-                            stallMillis,
-                            controlStallMillis)
+            String stalls = "Longest TCP stall: %.0f ms; control period: %.0f ms%n";
+            return UdpTrafficDriver.table(flows) + String.format(Locale.ROOT, stalls, stallMillis, controlStallMillis)
                     + "iperf3 during action:  " + during.describe() + "\niperf3 control period: " + control.describe()
                     + "\n" + drops;
         }
     }
 
-    /**
-     * Runs an action under traffic and reports the measurements.
-     *
-     * @param excludedNodes nodes whose losses are ignored
-     * @param action the action; the text that it returns is appended to the report
-     */
+    /** Runs an action under UDP and TCP traffic, and reports the measurements and the text that the action returns. */
     TrafficResult runDuring(
             String name,
             List<NodePair> pairs,
@@ -141,15 +118,10 @@ final class TrafficHarness {
             Await.until("iperf3 to complete the control period", () -> tcp.intervalCount() >= controlEnd);
             double controlStall = stalls.maxStallMillis();
             List<UdpFlow> flows = udp.stop();
-            TrafficResult result = new TrafficResult(
-                    flows,
-                    tcpPair,
-                    tcp.between(actionStart, actionEnd),
-                    tcp.between(actionEnd, controlEnd),
-                    stall,
-                    controlStall,
-                    SocketBufferDrops.of(fabric.nodes()).since(dropsBefore),
-                    excludedNodes);
+            IperfStream.IntervalStats during = tcp.between(actionStart, actionEnd);
+            IperfStream.IntervalStats control = tcp.between(actionEnd, controlEnd);
+            SocketBufferDrops drops = SocketBufferDrops.of(fabric.nodes()).since(dropsBefore);
+            var result = new TrafficResult(flows, tcpPair, during, control, stall, controlStall, drops, excludedNodes);
             TrafficHarness.report(name, result.describe() + "\n" + actionReport);
             result.checkStall(name);
             return result;

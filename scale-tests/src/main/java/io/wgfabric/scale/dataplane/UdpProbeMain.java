@@ -49,26 +49,16 @@ final class UdpProbeMain {
     /** The datagrams that one node has sent to and received from each peer so far. */
     record ProbeStats(List<SendCount> sent, List<UdpReceiveStats> heard, double longestPauseMillis) {}
 
-    /**
-     * The datagrams sent to one peer.
-     *
-     * @param count the number of datagrams, including those that the kernel rejected
-     */
+    /** The number of datagrams sent to one peer, including those that the kernel rejected. */
     record SendCount(int to, long count) {}
 
-    /**
-     * Runs the probe.
-     *
-     * @param arguments this node's index, the send interval in milliseconds, and {@code INDEX=ADDRESS} for each peer
-     */
+    /** Runs the probe. Arguments: this node's index, the send interval in ms, and {@code INDEX=ADDRESS} per peer. */
     public static void main(String[] arguments) throws IOException {
         try (DatagramChannel channel = DatagramChannel.open()) {
             channel.setOption(StandardSocketOptions.SO_RCVBUF, RECEIVE_BUFFER_BYTES);
             channel.bind(new InetSocketAddress(PORT));
-            UdpProbeMain probe = new UdpProbeMain(
-                    Integer.parseInt(arguments[0]),
-                    TimeUnit.MILLISECONDS.toNanos(Long.parseLong(arguments[1])),
-                    channel);
+            long intervalNanos = TimeUnit.MILLISECONDS.toNanos(Long.parseLong(arguments[1]));
+            UdpProbeMain probe = new UdpProbeMain(Integer.parseInt(arguments[0]), intervalNanos, channel);
             for (String peer : List.of(arguments).subList(2, arguments.length)) {
                 String[] parts = peer.split("=", 2);
                 probe.addPeer(Integer.parseInt(parts[0]), parts[1]);
@@ -118,10 +108,7 @@ final class UdpProbeMain {
         }
     }
 
-    /**
-     * Sends one datagram to each peer per tick. Missed ticks are skipped, because catching up would produce bursty
-     * traffic.
-     */
+    /** Sends one datagram to each peer per interval. Missed intervals are skipped to avoid bursts. */
     private void sendLoop() {
         ByteBuffer datagram = ByteBuffer.allocateDirect(DATAGRAM_BYTES);
         long nextTickNanos = System.nanoTime();
@@ -144,9 +131,7 @@ final class UdpProbeMain {
         }
     }
 
-    /**
-     * Sends a datagram. A failed send still counts as sent and therefore as lost, as it would be for an application.
-     */
+    /** Sends a datagram. A failed send counts as lost, as it would for an application. */
     private void send(ByteBuffer datagram, SocketAddress peer) {
         try {
             channel.send(datagram, peer);

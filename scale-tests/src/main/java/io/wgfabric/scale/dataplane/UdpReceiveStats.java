@@ -6,10 +6,7 @@ import java.util.List;
  * The receiver's statistics for one UDP flow.
  *
  * @param from the sender's index
- * @param received the number of distinct datagrams
- * @param duplicates the number of datagrams that had already been received
  * @param overtaken the number of datagrams that arrived out of order
- * @param longestGapMillis the longest interval between two arrivals
  * @param longestDelayMillis the longest one-way delay; sender and receiver share a machine and thus a clock
  * @param missing the missing sequence numbers below the highest received, at most {@link DatagramLossTracker#MAX_MISSING}
  * @param silences the gaps longer than {@link DatagramLossTracker#GAP_THRESHOLD_MILLIS}, at most
@@ -25,11 +22,6 @@ record UdpReceiveStats(
         List<Integer> missing,
         List<ArrivalGap> silences) {
 
-    /**
-     * A period in which no datagram arrived.
-     *
-     * @param atNanos its start on the machine's monotonic clock
-     * @param missing the number of sequence numbers skipped during it
-     */
+    /** A period in which no datagram arrived. {@code missing} counts the sequence numbers skipped during it. */
     record ArrivalGap(long atNanos, double millis, long missing) {}
 }

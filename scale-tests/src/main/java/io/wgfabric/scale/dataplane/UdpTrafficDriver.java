@@ -8,11 +8,8 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.cluster.JvmCommands;
 import io.wgfabric.simulation.machine.TestClusterException;
-import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.OutputStreamWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,7 +47,6 @@ final class UdpTrafficDriver implements AutoCloseable {
             return first == node ? second : first;
         }
 
-        /** Returns all pairs of the given nodes. */
         static List<NodePair> all(List<FabricNode> nodes) {
             List<NodePair> pairs = new ArrayList<>();
             for (int i = 0; i < nodes.size(); i++) {
@@ -82,22 +78,16 @@ final class UdpTrafficDriver implements AutoCloseable {
         }
     }
 
-    /** The probe process on one node, with its standard input and output. */
-    private record ProbeProcess(Process process, BufferedWriter in, BufferedReader out) {
-        static ProbeProcess of(Process process) {
-            return new ProbeProcess(
-                    process,
-                    new BufferedWriter(new OutputStreamWriter(process.getOutputStream(), StandardCharsets.UTF_8)),
-                    new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8)));
-        }
+    private record ProbeProcess(Process process) {
 
         void sendCommand(String command) throws IOException {
+            BufferedWriter in = process.outputWriter(StandardCharsets.UTF_8);
             in.write(command + "\n");
             in.flush();
         }
 
         ProbeStats readStats() throws IOException {
-            String line = out.readLine();
+            String line = process.inputReader(StandardCharsets.UTF_8).readLine();
             if (line == null) {
                 throw new IOException("UDP probe process exited unexpectedly");
             }
@@ -105,11 +95,7 @@ final class UdpTrafficDriver implements AutoCloseable {
         }
     }
 
-    /**
-     * Starts a probe on each node of the given pairs.
-     *
-     * @param interval the interval between datagrams in each flow
-     */
+    /** Starts sending one datagram per interval in each direction between the given pairs of nodes. */
     static UdpTrafficDriver start(FabricCluster fabric, List<NodePair> pairs, Duration interval) {
         List<FabricNode> nodes = fabric.nodes().stream()
                 .filter(node -> pairs.stream().anyMatch(pair -> pair.contains(node)))
@@ -117,7 +103,7 @@ final class UdpTrafficDriver implements AutoCloseable {
         UdpTrafficDriver driver = new UdpTrafficDriver(nodes);
         try {
             for (FabricNode node : nodes) {
-                driver.probes.put(node, ProbeProcess.of(driver.launch(node, pairs, interval)));
+                driver.probes.put(node, new ProbeProcess(driver.launch(node, pairs, interval)));
             }
             driver.readStats();
             driver.sendCommand("go");

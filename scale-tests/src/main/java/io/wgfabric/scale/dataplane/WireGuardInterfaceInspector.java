@@ -32,7 +32,7 @@ final class WireGuardInterfaceInspector {
 
     private WireGuardInterfaceInspector() {}
 
-    /** Returns the public keys of all peers on the node's main and spare WireGuard interfaces. */
+    /** Returns the public keys of all peers on both of the node's WireGuard interfaces. */
     static Set<String> peerKeys(FabricNode node) {
         Set<String> keys = new HashSet<>();
         boolean userspace = false;
@@ -46,7 +46,6 @@ final class WireGuardInterfaceInspector {
         return userspace ? keys : peerKeysFromWg(node);
     }
 
-    /** Returns whether the node has any WireGuard interface. */
     static boolean exist(FabricNode node) {
         return node.host().interfaces().stream().anyMatch(candidate -> NAMES.contains(candidate.name()));
     }
@@ -54,32 +53,24 @@ final class WireGuardInterfaceInspector {
     /** Returns the PSKs on the main interface by peer public key, omitting peers without one. */
     static Map<String, String> presharedKeys(FabricNode node) {
         Map<String, String> keys = new HashMap<>();
-        node.host()
+        String output = node.host()
                 .runChecked("wg", "show", NAMES.get(0), "preshared-keys")
-                .out()
-                .lines()
-                .forEach(line -> {
-                    String[] columns = line.split("\t", 2);
-                    if (!columns[1].equals("(none)")) {
-                        keys.put(columns[0], columns[1]);
-                    }
-                });
+                .out();
+        output.lines().forEach(line -> {
+            String[] columns = line.split("\t", 2);
+            if (!columns[1].equals("(none)")) {
+                keys.put(columns[0], columns[1]);
+            }
+        });
         return keys;
     }
 
     private static Set<String> peerKeysFromWg(FabricNode node) {
-        return node.host()
-                .run("wg", "show", "all", "peers")
-                .out()
-                .lines()
-                .map(line -> line.split("\t", 2)[1])
-                .collect(Collectors.toSet());
+        String output = node.host().run("wg", "show", "all", "peers").out();
+        return output.lines().map(line -> line.split("\t", 2)[1]).collect(Collectors.toSet());
     }
 
-    /**
-     * Reads an interface's peer keys from its socket. Returns no keys if the spare interface disappears in the
-     * meantime.
-     */
+    /** Reads peer keys from a WireGuard control socket. The interface used for key rotation may vanish meanwhile. */
     private static Set<String> peerKeysFromSocket(Path socket) {
         StringBuilder response = new StringBuilder();
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {

@@ -9,11 +9,7 @@ final class HtmlBuilder {
     private final StringBuilder html = new StringBuilder();
     private final Deque<String> openTags = new ArrayDeque<>();
 
-    /**
-     * Opens an element.
-     *
-     * @param attributes alternating names and values
-     */
+    /** Opens an element whose attributes are given as alternating names and values. */
     HtmlBuilder open(String tag, Object... attributes) {
         appendStartTag(tag, attributes);
         html.append('>');
@@ -32,7 +28,6 @@ final class HtmlBuilder {
         return this;
     }
 
-    /** Appends an element that contains only text. */
     HtmlBuilder textElement(String tag, String content, Object... attributes) {
         return open(tag, attributes).text(content).close();
     }
@@ -49,15 +44,12 @@ final class HtmlBuilder {
         html.append('<').append(tag);
         for (int i = 0; i < attributes.length; i += 2) {
             html.append(' ').append(attributes[i]).append("=\"");
-            appendEscaped(
-                    attributes[i + 1] instanceof Double number
-                            ? formatCoordinate(number)
-                            : attributes[i + 1].toString());
+            Object value = attributes[i + 1];
+            appendEscaped(value instanceof Double number ? formatCoordinate(number) : value.toString());
             html.append('"');
         }
     }
 
-    /** Formats a coordinate to a tenth of a pixel. */
     static String formatCoordinate(double value) {
         String formatted = String.format(Locale.ROOT, "%.1f", value);
         return formatted.endsWith(".0") ? formatted.substring(0, formatted.length() - 2) : formatted;

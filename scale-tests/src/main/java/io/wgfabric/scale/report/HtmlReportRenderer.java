@@ -1,5 +1,7 @@
 package io.wgfabric.scale.report;
 
+import static io.wgfabric.scale.report.NumberFormats.format;
+
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,11 +34,7 @@ final class HtmlReportRenderer {
         return document(report.title(), renderer.body.toString());
     }
 
-    /**
-     * Wraps content in a complete HTML document.
-     *
-     * @param body markup that is already escaped
-     */
+    /** Wraps already escaped markup in a complete HTML document. */
     static String document(String name, String body) {
         String title = new HtmlBuilder().textElement("title", name).toString();
         return "<!DOCTYPE html>\n<html xmlns=\"http://www.w3.org/1999/xhtml\" lang=\"en\">\n<head>\n"
@@ -57,8 +55,7 @@ final class HtmlReportRenderer {
         out.textElement("h1", report.title());
         out.textElement(
                 "p",
-                report.startTime() + " · duration "
-                        + NumberFormats.format(report.duration().toNanos() / 1e9) + " s");
+                report.startTime() + " · duration " + format(report.duration().toNanos() / 1e9) + " s");
         out.open("div", "class", "tiles");
         for (ReportEntry entry : report.headlines()) {
             out.open("div", "class", "tile").open("b").text(entry.text());
@@ -79,24 +76,21 @@ final class HtmlReportRenderer {
         List<NodeTimelineEvent.EventType> kinds = TimelinePlot.milestoneTypes(report);
         for (int i = 0; i < kinds.size(); i++) {
             List<NodeTimelineEvent> steps = report.milestones(kinds.get(i));
-            String lastSeconds =
-                    NumberFormats.format(steps.get(steps.size() - 1).seconds());
+            String lastSeconds = format(steps.get(steps.size() - 1).seconds());
+            String text = kinds.get(i).label() + ": " + format(steps.size()) + ", last at " + lastSeconds + " s";
             legend.open("span")
                     .textElement("i", "", "class", "c" + i)
-                    .text(kinds.get(i).label() + ": " + NumberFormats.format(steps.size()) + ", last at " + lastSeconds
-                            + " s")
+                    .text(text)
                     .close();
         }
         appendCard(legend.close() + TimelinePlot.render(report));
         List<NodeTimelineEvent> markers = report.markers();
         if (!markers.isEmpty()) {
             HtmlTableBuilder table = new HtmlTableBuilder("time", "node", "event");
-            markers.stream()
-                    .limit(MAX_MARKERS)
-                    .forEach(marker -> table.addRow(
-                            NumberFormats.format(marker.seconds()) + " s",
-                            marker.node(),
-                            marker.type().label()));
+            for (NodeTimelineEvent marker : markers.subList(0, Math.min(MAX_MARKERS, markers.size()))) {
+                String event = marker.type().label();
+                table.addRow(format(marker.seconds()) + " s", marker.node(), event);
+            }
             appendCard(table.build());
             appendOmittedCount(markers.size() - MAX_MARKERS);
         }
@@ -104,7 +98,7 @@ final class HtmlReportRenderer {
 
     private void appendOmittedCount(int count) {
         if (count > 0) {
-            append(new HtmlBuilder().textElement("p", "and " + NumberFormats.format(count) + " more"));
+            append(new HtmlBuilder().textElement("p", "and " + format(count) + " more"));
         }
     }
 
@@ -115,9 +109,8 @@ final class HtmlReportRenderer {
         append(new HtmlBuilder().textElement("h2", "Latencies"));
         body.append("<div class=\"plots\">\n");
         report.series().forEach((name, histogram) -> {
-            HtmlBuilder title = new HtmlBuilder()
-                    .textElement("h3", name)
-                    .textElement("p", NumberFormats.format((double) histogram.getTotalCount()) + " samples");
+            String samples = format((double) histogram.getTotalCount()) + " samples";
+            HtmlBuilder title = new HtmlBuilder().textElement("h3", name).textElement("p", samples);
             appendCard(title + PercentilePlot.render(name, histogram));
         });
         body.append("</div>\n");
@@ -127,12 +120,10 @@ final class HtmlReportRenderer {
     }
 
     private static String[] cells(String name, Histogram histogram) {
-        List<String> cells = new ArrayList<>(List.of(name, NumberFormats.format((double) histogram.getTotalCount())));
+        List<String> cells = new ArrayList<>(List.of(name, format((double) histogram.getTotalCount())));
         for (double percentile : PERCENTILES) {
-            cells.add(
-                    histogram.getTotalCount() == 0
-                            ? "–"
-                            : NumberFormats.formatMicros((double) histogram.getValueAtPercentile(percentile)));
+            double micros = (double) histogram.getValueAtPercentile(percentile);
+            cells.add(histogram.getTotalCount() == 0 ? "–" : NumberFormats.formatMicros(micros));
         }
         return cells.toArray(String[]::new);
     }
@@ -144,19 +135,15 @@ final class HtmlReportRenderer {
             append(new HtmlBuilder().textElement("h2", "Reachability " + entry.getKey()));
             HtmlBuilder summary = new HtmlBuilder();
             boolean allReachable = matrix.failureCount() == 0;
-            summary.open("p", "class", allReachable ? "passed" : "failed")
-                    .text((allReachable ? "✓ " : "✗ ")
-                            + NumberFormats.format(matrix.pairCount() - matrix.failureCount()) + " of "
-                            + NumberFormats.format(matrix.pairCount()) + " directed pairs of "
-                            + matrix.names().size() + " nodes")
-                    .close();
+            String text = (allReachable ? "✓ " : "✗ ") + format(matrix.pairCount() - matrix.failureCount()) + " of "
+                    + format(matrix.pairCount()) + " directed pairs of "
+                    + matrix.names().size() + " nodes";
+            summary.textElement("p", text, "class", allReachable ? "passed" : "failed");
             summary.open("div", "class", "legend");
             appendLegendItem(summary, "good", "reachable");
             appendLegendItem(summary, "bad", "unreachable");
             appendLegendItem(summary, "self", "same node");
-            summary.open("span")
-                    .text("rows are sources, columns are destinations")
-                    .close();
+            summary.textElement("span", "rows are sources, columns are destinations");
             summary.close();
             plotId++;
             appendCard(summary

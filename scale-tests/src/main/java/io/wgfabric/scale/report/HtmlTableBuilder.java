@@ -1,18 +1,11 @@
 package io.wgfabric.scale.report;
 
-/**
- * Builds a table for the HTML report. The first column and text columns are left-aligned; numeric columns are
- * right-aligned.
- */
+/** Builds an HTML table with right-aligned numeric columns. */
 final class HtmlTableBuilder {
     private final HtmlBuilder out = new HtmlBuilder().open("table");
     private final String[] headings;
 
-    /**
-     * Starts a table.
-     *
-     * @param headings the column headings, or none for a table of name-value rows
-     */
+    /** Starts a table with the given column headings, or none for name-value rows. */
     HtmlTableBuilder(String... headings) {
         this.headings = headings.clone();
         if (headings.length > 0) {

@@ -12,12 +12,7 @@ public final class HtmlTablePage {
 
     private HtmlTablePage() {}
 
-    /**
-     * Renders the page.
-     *
-     * @param description what was measured, and on which machine
-     * @param tables the tables, each a list of rows starting with the header row; the first column labels the row
-     */
+    /** Renders tables as an HTML page. Each table is a list of rows, starting with the header row. */
     public static String render(String title, String description, List<List<List<String>>> tables) {
         HtmlBuilder out = new HtmlBuilder().textElement("h1", title).textElement("p", description);
         for (List<List<String>> table : tables) {
@@ -36,11 +31,7 @@ public final class HtmlTablePage {
         return HtmlReportRenderer.document(title, out.toString());
     }
 
-    /**
-     * Appends a cell.
-     *
-     * @param columnMax the column's maximum, or 0 to omit the bar
-     */
+    /** Appends a table cell with a bar scaled to {@code columnMax}, or without a bar if that is 0. */
     private static void appendCell(HtmlBuilder out, String text, double columnMax) {
         out.open("td").text(text);
         double value = parseLeadingNumber(text);
@@ -59,7 +50,6 @@ public final class HtmlTablePage {
                 .orElse(0);
     }
 
-    /** Returns the number at the start of the text, or 0 if there is none. */
     private static double parseLeadingNumber(String text) {
         Matcher matcher = NUMBER.matcher(text);
         return matcher.find() ? Double.parseDouble(matcher.group().replace(",", "")) : 0;

@@ -19,11 +19,7 @@ public final class LatencySeries {
         histogram.setAutoResize(true);
     }
 
-    /**
-     * Records one latency.
-     *
-     * @throws IllegalArgumentException if it is negative or longer than a day
-     */
+    /** Records one latency, which must be between zero and one day. */
     public void record(Duration duration) {
         if (duration.isNegative() || duration.compareTo(MAX_LATENCY) > 0) {
             throw new IllegalArgumentException("latency of '" + name + "' must be between 0 and 1 day");
@@ -36,7 +32,6 @@ public final class LatencySeries {
         record(Duration.ofNanos(System.nanoTime() - startNanos));
     }
 
-    /** Returns a copy of the current histogram. */
     Histogram histogram() {
         return histogram.copy();
     }

@@ -18,11 +18,7 @@ public final class LatencyTarget {
 
     private LatencyTarget() {}
 
-    /**
-     * Prints the comparison and appends it to {@code target/bench/latency-targets.txt}.
-     *
-     * @throws AssertionError if the latency exceeds the failure threshold
-     */
+    /** Logs a measured latency next to its target, and throws {@link AssertionError} if it is far too high. */
     @SuppressWarnings("SystemOut") // .ci/lib.sh collects these lines
     public static synchronized void check(String name, Duration target, Duration measured) {
         boolean met = measured.compareTo(target) <= 0;

@@ -21,10 +21,8 @@ import org.HdrHistogram.Histogram;
  * Thread-safe; the report can be written repeatedly while recording continues.
  */
 public final class LoadTestReport {
-    /** The file name of the HTML report. */
     public static final String HTML_FILE = "report.html";
 
-    /** The file name of the machine-readable summary. */
     public static final String SUMMARY_FILE = "summary.json";
 
     private static final int TICKS_PER_HALF_DISTANCE = 5;
@@ -48,38 +46,25 @@ public final class LoadTestReport {
         this.startTime = startTime.truncatedTo(ChronoUnit.SECONDS);
     }
 
-    /** Returns the time since the start of the run. */
     public Duration elapsed() {
         return Duration.ofNanos(System.nanoTime() - startNanos);
     }
 
-    /**
-     * Returns the latency series with the given name, creating it on first use. The HTML report shows series in
-     * creation order.
-     */
+    /** Returns the latency histogram with the given name, creating it on first use. */
     public synchronized LatencySeries series(String name) {
         return series.computeIfAbsent(name, LatencySeries::new);
     }
 
-    /** Records a node event at the current time. */
     public void recordEvent(NodeTimelineEvent.EventType type, String node) {
         recordEvent(elapsed(), type, node);
     }
 
-    /**
-     * Records a node event at the given time.
-     *
-     * @param elapsed the time since the start of the run; see {@link #elapsed}
-     */
+    /** Records a node event at the given time since the start of the run. */
     public synchronized void recordEvent(Duration elapsed, NodeTimelineEvent.EventType type, String node) {
         events.add(new NodeTimelineEvent(elapsed, type, node));
     }
 
-    /**
-     * Adds a reachability matrix, replacing any earlier one for the same phase.
-     *
-     * @param phase the phase in which it was measured, such as {@code after the join}
-     */
+    /** Sets the reachability matrix of a test phase, such as {@code after the join}. */
     public synchronized void addReachability(String phase, ReachabilityMatrix matrix) {
         reachability.put(phase, matrix);
     }
@@ -89,11 +74,7 @@ public final class LoadTestReport {
         headlines.add(ReportEntry.of("", name, value, unit));
     }
 
-    /**
-     * Adds a numeric entry.
-     *
-     * @param group the subject that it describes, such as {@code machine} or a manager's name
-     */
+    /** Adds a number to the report under a heading such as {@code machine} or a manager's name. */
     public synchronized void addEntry(String group, String name, double value, String unit) {
         entries.add(ReportEntry.of(group, name, value, unit));
     }
@@ -102,7 +83,6 @@ public final class LoadTestReport {
         entries.add(ReportEntry.of(group, name, text));
     }
 
-    /** Adds this machine's hardware and software details to the {@code machine} group. */
     public synchronized void addSystemInfo() {
         entries.addAll(SystemInfo.entries());
     }

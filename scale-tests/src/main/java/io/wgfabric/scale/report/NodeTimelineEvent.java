@@ -2,11 +2,7 @@ package io.wgfabric.scale.report;
 
 import java.time.Duration;
 
-/**
- * An event in a node's life, shown on the report's timeline.
- *
- * @param elapsed the time since the start of the run
- */
+/** An event on the report's timeline, such as a node joining. {@code elapsed} is the time since the run began. */
 public record NodeTimelineEvent(Duration elapsed, EventType type, String node) {
 
     /**

@@ -1,5 +1,7 @@
 package io.wgfabric.scale.report;
 
+import static io.wgfabric.scale.report.HtmlBuilder.formatCoordinate;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -65,24 +67,19 @@ final class PercentilePlot {
         for (HistogramIterationValue value : histogram.percentiles(TICKS_PER_HALF_DISTANCE)) {
             double percentile = value.getPercentileLevelIteratedTo();
             position = percentile >= MAX_PERCENTILE ? maxNines : Math.min(maxNines, nines(percentile));
-            path.append(path.isEmpty() ? "M" : "L")
-                    .append(HtmlBuilder.formatCoordinate(PLOT_AREA.x(position / maxNines)))
-                    .append(' ')
-                    .append(HtmlBuilder.formatCoordinate(
-                            PLOT_AREA.y(axis.fractionOf((double) value.getValueIteratedTo() / unit.micros()))));
+            double x = PLOT_AREA.x(position / maxNines);
+            double y = PLOT_AREA.y(axis.fractionOf((double) value.getValueIteratedTo() / unit.micros()));
+            path.append(path.isEmpty() ? "M" : "L").append(formatCoordinate(x) + " " + formatCoordinate(y));
         }
-        String right = HtmlBuilder.formatCoordinate(PLOT_AREA.x(position / maxNines));
-        String bottom = HtmlBuilder.formatCoordinate(PLOT_AREA.bottom());
-        String left = HtmlBuilder.formatCoordinate(PLOT_AREA.left());
+        String right = formatCoordinate(PLOT_AREA.x(position / maxNines));
+        String bottom = formatCoordinate(PLOT_AREA.bottom());
+        String left = formatCoordinate(PLOT_AREA.left());
         out.emptyElement(
                 "path", "class", "wash", "d", path + "L" + right + " " + bottom + "L" + left + " " + bottom + "Z");
         out.emptyElement("path", "class", "line c0", "d", path);
     }
 
-    /**
-     * Draws labeled points for selected percentiles, starting with the maximum. Points that would overlap an earlier
-     * label are omitted; the table lists them.
-     */
+    /** Draws labeled points for selected percentiles, omitting those whose label would overlap another. */
     private static void drawPoints(
             HtmlBuilder out, Histogram histogram, PlotAxis axis, NumberFormats.DisplayTimeUnit unit, double maxNines) {
         List<Double> usedPositions = new ArrayList<>();
@@ -97,15 +94,9 @@ final class PercentilePlot {
             double micros = (double) histogram.getValueAtPercentile(percentile);
             double y = PLOT_AREA.y(axis.fractionOf(micros / unit.micros()));
             out.emptyElement("circle", "class", "dot", "cx", x, "cy", y, "r", 4.0);
-            out.textElement(
-                    "text",
-                    NumberFormats.formatMicros(micros),
-                    "class",
-                    "value end",
-                    "x",
-                    percentile == MAX_PERCENTILE ? x : x + LABEL_OFFSET,
-                    "y",
-                    y - LABEL_OFFSET);
+            double labelX = percentile == MAX_PERCENTILE ? x : x + LABEL_OFFSET;
+            String label = NumberFormats.formatMicros(micros);
+            out.textElement("text", label, "class", "value end", "x", labelX, "y", y - LABEL_OFFSET);
         }
     }
 }

@@ -1,10 +1,8 @@
 package io.wgfabric.scale.report;
 
-/**
- * The drawing area of a plot, in pixels of its SVG image.
- *
- * @param right the right edge, exclusive like {@code bottom}
- */
+import static io.wgfabric.scale.report.HtmlBuilder.formatCoordinate;
+
+/** The drawing area of a plot, in pixels of its SVG image. */
 record PlotArea(double left, double top, double right, double bottom) {
     private static final double LABEL_GAP = 8;
     private static final double BASELINE = 4;
@@ -20,7 +18,6 @@ record PlotArea(double left, double top, double right, double bottom) {
         return bottom - fraction * (bottom - top);
     }
 
-    /** Draws the horizontal grid lines and their labels. */
     void drawYAxis(HtmlBuilder out, PlotAxis axis) {
         for (double tick : axis.ticks()) {
             double y = y(axis.fractionOf(tick));
@@ -29,7 +26,6 @@ record PlotArea(double left, double top, double right, double bottom) {
         }
     }
 
-    /** Draws a labeled tick below the plot area. */
     void drawXTick(HtmlBuilder out, double fraction, String label) {
         double x = x(fraction);
         out.emptyElement("line", "class", "base", "x1", x, "x2", x, "y1", bottom, "y2", bottom + BASELINE);
@@ -37,20 +33,11 @@ record PlotArea(double left, double top, double right, double bottom) {
     }
 
     static HtmlBuilder openSvg(double width, double height, String name) {
+        String xmlns = "http://www.w3.org/2000/svg";
+        String viewBox = "0 0 " + formatCoordinate(width) + " " + formatCoordinate(height);
+        double minWidth = width > MIN_READABLE_WIDTH ? MIN_READABLE_WIDTH : 0;
+        String style = "max-width:" + formatCoordinate(width) + "px;min-width:" + formatCoordinate(minWidth) + "px";
         return new HtmlBuilder()
-                .open(
-                        "svg",
-                        "xmlns",
-                        "http://www.w3.org/2000/svg",
-                        "viewBox",
-                        "0 0 " + HtmlBuilder.formatCoordinate(width) + " " + HtmlBuilder.formatCoordinate(height),
-                        "style",
-                        "max-width:" + HtmlBuilder.formatCoordinate(width) + "px;min-width:"
-                                + HtmlBuilder.formatCoordinate(width > MIN_READABLE_WIDTH ? MIN_READABLE_WIDTH : 0)
-                                + "px",
-                        "role",
-                        "img",
-                        "aria-label",
-                        name);
+                .open("svg", "xmlns", xmlns, "viewBox", viewBox, "style", style, "role", "img", "aria-label", name);
     }
 }

@@ -4,21 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/**
- * A linear plot axis from zero to a round number.
- *
- * @param end the end of the axis, a multiple of the step
- */
+/** A linear plot axis from zero to {@code end}, which is a multiple of {@code step}. */
 record PlotAxis(double end, double step) {
     private static final double TEN = 10;
     private static final double[] STEP_MULTIPLIERS = {1, 2, 2.5, 5, TEN};
 
-    /**
-     * Returns an axis that covers the given range.
-     *
-     * @param maxValue the largest value to show; zero yields an axis from zero to one
-     * @param maxTicks the maximum number of ticks, excluding zero
-     */
+    /** Returns an axis from zero to at least {@code maxValue}, with at most {@code maxTicks} ticks after zero. */
     static PlotAxis covering(double maxValue, int maxTicks) {
         double span = maxValue > 0 ? maxValue : 1;
         double magnitude = Math.pow(TEN, Math.floor(Math.log10(span / maxTicks)));

@@ -6,11 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * The measured reachability of every directed pair in a set of nodes. Immutable.
- *
- * @param names the node names, in display order
- */
+/** Which nodes could not reach which others, with one row of unreachable nodes per name. Immutable. */
 public record ReachabilityMatrix(List<String> names, List<BitSet> unreachable) {
 
     /** Builds a matrix in which every pair is reachable unless marked otherwise. */
@@ -27,7 +23,6 @@ public record ReachabilityMatrix(List<String> names, List<BitSet> unreachable) {
             }
         }
 
-        /** Records that one node cannot reach another. */
         public Builder addUnreachable(String from, String to) {
             int source = indexOf(from);
             int target = indexOf(to);
@@ -56,25 +51,15 @@ public record ReachabilityMatrix(List<String> names, List<BitSet> unreachable) {
         unreachable = unreachable.stream().map(row -> (BitSet) row.clone()).toList();
     }
 
-    /**
-     * Returns a builder for the given nodes.
-     *
-     * @throws IllegalArgumentException if the names are not unique
-     */
     public static Builder builder(List<String> names) {
         return new Builder(names);
     }
 
-    /** Returns the number of directed pairs of distinct nodes. */
     public int pairCount() {
         return names.size() * Math.max(0, names.size() - 1);
     }
 
     public int failureCount() {
         return unreachable.stream().mapToInt(BitSet::cardinality).sum();
-    }
-
-    boolean isUnreachable(int from, int to) {
-        return unreachable.get(from).get(to);
     }
 }

@@ -33,11 +33,7 @@ final class ReachabilityPlot {
         margin = maxLabelLength * CHAR_WIDTH + 12;
     }
 
-    /**
-     * Renders the matrix as SVG.
-     *
-     * @param id an ID for this grid that is unique within the page
-     */
+    /** Renders a reachability matrix as SVG. {@code id} must be unique within the page. */
     static String render(ReachabilityMatrix matrix, String id) {
         return new ReachabilityPlot(matrix, id).draw();
     }
@@ -55,19 +51,9 @@ final class ReachabilityPlot {
         definePattern(out, "bad");
         definePattern(out, "self");
         out.close();
-        double gridSize = nodeCount * cellSize;
-        out.emptyElement(
-                "rect",
-                "x",
-                margin,
-                "y",
-                margin,
-                "width",
-                gridSize,
-                "height",
-                gridSize,
-                "fill",
-                "url(#good" + id + ")");
+        double size = nodeCount * cellSize;
+        String fill = "url(#good" + id + ")";
+        out.emptyElement("rect", "x", margin, "y", margin, "width", size, "height", size, "fill", fill);
         for (int i = 0; i < nodeCount; i++) {
             fillCells(out, i, i, i + 1, "self");
         }
@@ -77,20 +63,10 @@ final class ReachabilityPlot {
     }
 
     private void definePattern(HtmlBuilder out, String cssClass) {
-        out.open(
-                "pattern",
-                "id",
-                cssClass + id,
-                "patternUnits",
-                "userSpaceOnUse",
-                "x",
-                margin,
-                "y",
-                margin,
-                "width",
-                String.valueOf(cellSize),
-                "height",
-                String.valueOf(cellSize));
+        String name = cssClass + id;
+        String size = String.valueOf(cellSize);
+        String units = "userSpaceOnUse";
+        out.open("pattern", "id", name, "patternUnits", units, "x", margin, "y", margin, "width", size, "height", size);
         String side = String.valueOf(cellSize - gap);
         out.emptyElement("rect", "class", "cell " + cssClass, "width", side, "height", side);
         if (cssClass.equals("bad") && cellSize >= LABEL_HEIGHT) {
@@ -107,10 +83,7 @@ final class ReachabilityPlot {
                 + HtmlBuilder.formatCoordinate(x2) + " " + HtmlBuilder.formatCoordinate(y2);
     }
 
-    /**
-     * Draws the unreachable pairs. Adjacent cells in a row are merged, so that an isolated node needs one rectangle
-     * instead of a hundred.
-     */
+    /** Draws the unreachable pairs of nodes, merging adjacent cells of a row into one rectangle. */
     private void drawFailures(HtmlBuilder out) {
         for (int row = 0; row < nodeCount; row++) {
             int from = matrix.unreachable().get(row).nextSetBit(0);
@@ -118,9 +91,8 @@ final class ReachabilityPlot {
                 int to = matrix.unreachable().get(row).nextClearBit(from);
                 out.open("g");
                 String title = matrix.names().get(row) + " → " + matrix.names().get(from);
-                out.textElement(
-                        "title",
-                        to - from == 1 ? title : title + " … " + matrix.names().get(to - 1));
+                String titleEnd = to - from == 1 ? "" : " … " + matrix.names().get(to - 1);
+                out.textElement("title", title + titleEnd);
                 fillCells(out, row, from, to, "bad");
                 out.close();
                 from = matrix.unreachable().get(row).nextSetBit(to);
@@ -129,21 +101,13 @@ final class ReachabilityPlot {
     }
 
     private void fillCells(HtmlBuilder out, int row, int from, int to, String cssClass) {
-        out.emptyElement(
-                "rect",
-                "x",
-                String.valueOf(margin + from * cellSize),
-                "y",
-                String.valueOf(margin + row * cellSize),
-                "width",
-                String.valueOf((to - from) * cellSize),
-                "height",
-                String.valueOf(cellSize),
-                "fill",
-                "url(#" + cssClass + id + ")");
+        String x = String.valueOf(margin + from * cellSize);
+        String y = String.valueOf(margin + row * cellSize);
+        String width = String.valueOf((to - from) * cellSize);
+        String fill = "url(#" + cssClass + id + ")";
+        out.emptyElement("rect", "x", x, "y", y, "width", width, "height", String.valueOf(cellSize), "fill", fill);
     }
 
-    /** Draws as many node names as fit. */
     private void drawLabels(HtmlBuilder out) {
         int stride = (int) Math.ceil(LABEL_HEIGHT / cellSize);
         for (int i = 0; i < nodeCount; i += stride) {

@@ -11,11 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import org.HdrHistogram.Histogram;
 
-/**
- * The contents of a report at one point in time.
- *
- * @param events all events, in chronological order
- */
+/** The contents of a load test report at one point in time, with events in chronological order. */
 record ReportSnapshot(
         String title,
         Instant startTime,
@@ -35,9 +31,7 @@ record ReportSnapshot(
         entries = List.copyOf(entries);
     }
 
-    /**
-     * Returns a unique file name for each series. Series names are free text, so only their safe characters are used.
-     */
+    /** Returns a unique, safe file name for each latency histogram. */
     Map<String, String> fileNames() {
         Map<String, String> names = new LinkedHashMap<>();
         Set<String> usedNames = new HashSet<>();

@@ -1,5 +1,7 @@
 package io.wgfabric.scale.report;
 
+import static io.wgfabric.scale.report.NumberFormats.roundToThousandths;
+
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,11 +21,7 @@ record ReportSummary(
         List<ReachabilitySummary> reachability,
         List<SummaryEntry> entries) {
 
-    /**
-     * The percentiles of one latency series.
-     *
-     * @param file the name of the file with the full histogram
-     */
+    /** The percentiles of one latency histogram, and the name of the file that holds all of it. */
     record LatencySummary(
             String name,
             long count,
@@ -34,22 +32,14 @@ record ReportSummary(
             double maxMillis,
             String file) {}
 
-    /**
-     * How many nodes reached a startup milestone, such as joining or the first ping, and when.
-     *
-     * @param lastSeconds the time from the start of the run until the last node reached it
-     */
+    /** How many nodes reached a startup milestone, such as joining, and when the first and last did. */
     record MilestoneSummary(String kind, int count, double firstSeconds, double lastSeconds) {}
 
     record EventMarker(double atSeconds, String kind, String node) {}
 
     record ReachabilitySummary(String phase, int nodes, int pairs, int failed) {}
 
-    /**
-     * A numeric or text entry of the report.
-     *
-     * @param value the numeric value, or null if the entry has text instead
-     */
+    /** An entry of the report, with either a numeric value or text. */
     record SummaryEntry(
             String group,
             String name,
@@ -61,12 +51,12 @@ record ReportSummary(
         return new ReportSummary(
                 report.title(),
                 report.startTime(),
-                NumberFormats.roundToThousandths(report.duration().toNanos() / 1e9),
+                roundToThousandths(report.duration().toNanos() / 1e9),
                 latencies(report),
                 steps(report),
                 report.markers().stream()
                         .map(event -> new EventMarker(
-                                NumberFormats.roundToThousandths(event.seconds()),
+                                roundToThousandths(event.seconds()),
                                 event.type().label(),
                                 event.node()))
                         .toList(),
@@ -104,16 +94,11 @@ record ReportSummary(
 
     private static List<MilestoneSummary> steps(ReportSnapshot report) {
         List<MilestoneSummary> steps = new ArrayList<>();
-        for (NodeTimelineEvent.EventType kind : NodeTimelineEvent.EventType.values()) {
+        for (NodeTimelineEvent.EventType kind : TimelinePlot.milestoneTypes(report)) {
             List<NodeTimelineEvent> events = report.milestones(kind);
-            if (!events.isEmpty() && kind.isMilestone()) {
-                steps.add(new MilestoneSummary(
-                        kind.label(),
-                        events.size(),
-                        NumberFormats.roundToThousandths(events.get(0).seconds()),
-                        NumberFormats.roundToThousandths(
-                                events.get(events.size() - 1).seconds())));
-            }
+            double first = roundToThousandths(events.get(0).seconds());
+            double last = roundToThousandths(events.get(events.size() - 1).seconds());
+            steps.add(new MilestoneSummary(kind.label(), events.size(), first, last));
         }
         return steps;
     }

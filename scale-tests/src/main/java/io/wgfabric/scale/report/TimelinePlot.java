@@ -2,6 +2,7 @@ package io.wgfabric.scale.report;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Plots over time how many nodes had reached each startup milestone, such as joining. Markers show events such as kills
@@ -79,15 +80,8 @@ final class TimelinePlot {
         HtmlBuilder out = PlotArea.openSvg(WIDTH, plotArea.bottom() + BOTTOM_MARGIN, "nodes over time");
         plotArea.drawYAxis(out, countAxis);
         timeAxis.ticks().forEach(tick -> plotArea.drawXTick(out, timeAxis.fractionOf(tick), timeAxis.label(tick)));
-        out.textElement(
-                "text",
-                "seconds",
-                "class",
-                "tick middle",
-                "x",
-                plotArea.x(0.5),
-                "y",
-                plotArea.bottom() + BOTTOM_MARGIN - 6);
+        double captionY = plotArea.bottom() + BOTTOM_MARGIN - 6;
+        out.textElement("text", "seconds", "class", "tick middle", "x", plotArea.x(0.5), "y", captionY);
         for (MarkerLabel label : labels) {
             drawMarker(out, label);
         }
@@ -99,13 +93,9 @@ final class TimelinePlot {
 
     /** Returns the milestones that at least one node reached, in the order of their curve colors. */
     static List<NodeTimelineEvent.EventType> milestoneTypes(ReportSnapshot report) {
-        List<NodeTimelineEvent.EventType> types = new ArrayList<>();
-        for (NodeTimelineEvent.EventType type : NodeTimelineEvent.EventType.values()) {
-            if (type.isMilestone() && !report.milestones(type).isEmpty()) {
-                types.add(type);
-            }
-        }
-        return types;
+        return Stream.of(NodeTimelineEvent.EventType.values())
+                .filter(type -> type.isMilestone() && !report.milestones(type).isEmpty())
+                .toList();
     }
 
     /** Returns an SVG path that steps up by one at each event. Events within half a pixel of each other are merged. */
@@ -130,22 +120,14 @@ final class TimelinePlot {
         double x = label.x();
         double top = label.row() < 0 ? plotArea.top() : TOP_MARGIN + label.row() * MARKER_ROW_HEIGHT;
         out.open("g");
-        out.textElement(
-                "title",
-                labelText(label.marker()) + " at "
-                        + NumberFormats.format(label.marker().seconds()) + " s");
+        String text = labelText(label.marker());
+        String seconds = NumberFormats.format(label.marker().seconds());
+        out.textElement("title", text + " at " + seconds + " s");
         String cssClass = label.marker().type() == NodeTimelineEvent.EventType.KILLED ? "mark bad" : "mark";
         out.emptyElement("line", "class", cssClass, "x1", x, "x2", x, "y1", top - 10, "y2", plotArea.bottom());
         if (label.row() >= 0) {
-            out.textElement(
-                    "text",
-                    labelText(label.marker()),
-                    "class",
-                    label.leftOfMarker() ? "label end" : "label",
-                    "x",
-                    label.leftOfMarker() ? x - 4 : x + 4,
-                    "y",
-                    top);
+            boolean left = label.leftOfMarker();
+            out.textElement("text", text, "class", left ? "label end" : "label", "x", left ? x - 4 : x + 4, "y", top);
         }
         out.close();
     }

@@ -72,11 +72,8 @@ final class AgentLoadTest {
             join(fleet, cluster.createToken(Role.PEER, 0).text());
             CpuSample activeCpu = publishChanges(fleet, cluster);
             CpuSample idleCpu = measureIdle(fleet, cluster);
-            report.addEntry(
-                    "all managers",
-                    "CPU time per change and watcher",
-                    activeCpu.excessOver(idleCpu).toNanos() / 1e3 / changeCount / agentCount,
-                    "µs");
+            double micros = activeCpu.excessOver(idleCpu).toNanos() / 1e3 / changeCount / agentCount;
+            report.addEntry("all managers", "CPU time per change and watcher", micros, "µs");
             reportHeap(cluster, "with agents");
             killAndRestart(
                     fleet, cluster, "leader crash", List.of(cluster.managers().indexOf(cluster.leader())));
@@ -96,7 +93,6 @@ final class AgentLoadTest {
         assertEquals(2L * agentCount, addresses.size());
     }
 
-    /** The CPU time that all managers used during an interval. */
     private record CpuSample(Duration cpu, Duration elapsed) {
         static CpuSample since(List<ResourceUsage> before, List<ResourceUsage> after, long startNanos) {
             Duration cpu = Duration.ZERO;
@@ -139,13 +135,8 @@ final class AgentLoadTest {
         for (int i = 0; i < MANAGERS; i++) {
             String name = "m" + (i + 1);
             Path histogram = outputDirectory().resolve(name + "-heap-" + phase.replace(' ', '-') + ".txt");
-            report.addEntry(
-                    name,
-                    "live heap " + phase,
-                    ResourceUsage.liveHeapKib(
-                                    cluster.managers().get(i).local().process().toHandle(), histogram)
-                            / 1024.0,
-                    "MiB");
+            ProcessHandle process = processes(cluster).get(i);
+            report.addEntry(name, "live heap " + phase, ResourceUsage.liveHeapKib(process, histogram) / 1024.0, "MiB");
         }
     }
 
@@ -170,10 +161,8 @@ final class AgentLoadTest {
                     name, "idle CPU usage, of one CPU", after.get(i).cpuPercentSince(before.get(i), elapsed), "%");
             report.addEntry(name, "resident memory", after.get(i).residentMib(), "MiB");
         }
-        assertEquals(
-                openedBefore,
-                fleet.counters().streamAttempts.sum(),
-                "watch streams must stay open while the cluster is idle");
+        long openedAfter = fleet.counters().streamAttempts.sum();
+        assertEquals(openedBefore, openedAfter, "watch streams must stay open while the cluster is idle");
         return CpuSample.since(before, after, start);
     }
 
@@ -198,15 +187,10 @@ final class AgentLoadTest {
         fleet.changeEndpoints(reachableApis, report.series("change: request to acknowledgment after " + scenario));
         LatencySeries series = report.series(scenario + ": time until each agent receives a change");
         long staleAgents = fleet.awaitPropagation(series, start, PROPAGATION_TIMEOUT);
-        report.addHeadline(
-                scenario + ": time until all agents receive a change",
-                seconds(Duration.ofNanos(System.nanoTime() - start)),
-                "s");
-        report.addEntry(
-                scenario,
-                "streams opened",
-                (double) fleet.counters().streamAttempts.sum() - openedBefore,
-                "");
+        double seconds = (System.nanoTime() - start) / 1e9;
+        report.addHeadline(scenario + ": time until all agents receive a change", seconds, "s");
+        long opened = fleet.counters().streamAttempts.sum() - openedBefore;
+        report.addEntry(scenario, "streams opened", (double) opened, "");
         assertEquals(0, staleAgents, "agents that did not receive the change");
         cluster.managers().forEach(FabricNode::awaitReady);
         cluster.awaitConsistentState();

@@ -8,6 +8,7 @@ import io.wgfabric.agent.client.ControlException;
 import io.wgfabric.api.common.Role;
 import io.wgfabric.core.codec.Json;
 import io.wgfabric.manager.server.NativeCryptoInstaller;
+import io.wgfabric.scale.agents.DosAttack.AttackConfig;
 import io.wgfabric.scale.report.MarkdownTable;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.machine.Await;
@@ -35,10 +36,9 @@ final class DosAttackImpactTest {
     private static final int REQUESTS = 1_000;
     private static final int JOINS = 10;
 
-    /** The number of legitimate requests per newly opened connection. */
     private static final int REQUESTS_PER_NEW_CONNECTION = 10;
 
-    private static final int ANONYMOUS_CONNECTIONS = 3_072;
+    private static final int FLOOD_CLIENTS = 3_072;
     private static final Duration ROTATION_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration FLOOD_TIMEOUT = Duration.ofMinutes(2);
 
@@ -68,27 +68,18 @@ final class DosAttackImpactTest {
                 .start()) {
             // Warm up the JVMs, so that the first row is comparable with the others.
             measure(cluster, "start");
-            runAttack(table, cluster, "none", new DosAttack.AttackConfig(0, 1, false, false));
-            runAttack(
-                    table,
-                    cluster,
-                    "anonymous, one address",
-                    new DosAttack.AttackConfig(ANONYMOUS_CONNECTIONS, 1, false, false));
-            runAttack(
-                    table,
-                    cluster,
-                    "anonymous, four addresses",
-                    new DosAttack.AttackConfig(ANONYMOUS_CONNECTIONS, 4, false, false));
-            runAttack(table, cluster, "malicious peer", new DosAttack.AttackConfig(0, 1, true, false));
-            runAttack(table, cluster, "malicious operator", new DosAttack.AttackConfig(0, 1, false, true));
+            runAttack(table, cluster, "none", new AttackConfig(0, 1, false, false));
+            runAttack(table, cluster, "anonymous, one address", new AttackConfig(FLOOD_CLIENTS, 1, false, false));
+            runAttack(table, cluster, "anonymous, four addresses", new AttackConfig(FLOOD_CLIENTS, 4, false, false));
+            runAttack(table, cluster, "malicious peer", new AttackConfig(0, 1, true, false));
+            runAttack(table, cluster, "malicious operator", new AttackConfig(0, 1, false, true));
         }
         System.out.println(table);
         Path outputDirectory = Files.createDirectories(Path.of("target", "dos"));
         Files.writeString(outputDirectory.resolve("attackers.txt"), table.toString());
     }
 
-    private void runAttack(
-            MarkdownTable table, FabricCluster cluster, String attacker, DosAttack.AttackConfig attackSpec)
+    private void runAttack(MarkdownTable table, FabricCluster cluster, String attacker, AttackConfig attackSpec)
             throws IOException {
         try (DosAttack attack =
                 DosAttack.start(directory.resolve(attacker.replaceAll("\\W", "")), cluster, attackSpec)) {
@@ -116,11 +107,9 @@ final class DosAttackImpactTest {
         List<JoinedNode> joined = new ArrayList<>();
         for (int i = 0; i < JOINS; i++) {
             String name = attacker.replaceAll("\\W", "") + "-" + i;
-            int index = i;
-            recordLatency(
-                    joins,
-                    () -> joined.add(JoinedNode.join(
-                            name, token, cluster.apiAddresses(), JoinedNode.endpoints(index, 1_000), false)));
+            var endpoints = JoinedNode.endpoints(i, 1_000);
+            List<String> managers = cluster.apiAddresses();
+            recordLatency(joins, () -> joined.add(JoinedNode.join(name, token, managers, endpoints, false)));
         }
         Histogram requests = new Histogram(3);
         int succeeded = 0;
@@ -152,10 +141,7 @@ final class DosAttackImpactTest {
         Duration rotationTime = Duration.ofNanos(System.nanoTime() - start);
         int oldestGeneration = configSigningKey(admin).path("oldest").asInt();
         admin.call("POST", "/v1/signing-keys/config/retire", Map.of("generation", oldestGeneration), String.class);
-        JsonNode firstEntry = Json.mapper()
-                .readTree(admin.call("GET", "/v1/audit?limit=1&after=0", null, String.class))
-                .path("items")
-                .path(0);
+        JsonNode firstEntry = items(admin, "/v1/audit?limit=1&after=0").path(0);
         assertEquals(1, firstEntry.path("number").asLong(), "audit log must still start at entry 1: " + firstEntry);
         return List.of(
                 Integer.toString(succeeded),
@@ -165,10 +151,14 @@ final class DosAttackImpactTest {
                 "intact");
     }
 
+    private static JsonNode items(ControlClient admin, String path) {
+        return Json.mapper()
+                .readTree(admin.call("GET", path, null, String.class))
+                .path("items");
+    }
+
     private static JsonNode configSigningKey(ControlClient admin) {
-        for (JsonNode key : Json.mapper()
-                .readTree(admin.call("GET", "/v1/signing-keys", null, String.class))
-                .path("items")) {
+        for (JsonNode key : items(admin, "/v1/signing-keys")) {
             if (key.path("key").asString().equals("config")) {
                 return key;
             }

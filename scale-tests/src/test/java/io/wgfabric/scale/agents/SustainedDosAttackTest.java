@@ -90,14 +90,10 @@ final class SustainedDosAttackTest {
                 report.addEntry(
                         "attackers", "requests by the malicious peer and operator", (double) totals.requests(), "");
             }
-            report.addHeadline(
-                    "heartbeats lost",
-                    (double) fleet.counters().failedHeartbeats.sum() - lostBefore,
-                    "");
-            report.addHeadline(
-                    "broken watch streams of legitimate agents",
-                    (double) fleet.counters().streamAttempts.sum() - openedBefore,
-                    "");
+            long lost = fleet.counters().failedHeartbeats.sum() - lostBefore;
+            report.addHeadline("heartbeats lost", (double) lost, "");
+            long reopened = fleet.counters().streamAttempts.sum() - openedBefore;
+            report.addHeadline("broken watch streams of legitimate agents", (double) reopened, "");
             assertEquals(0, fleet.counters().removalNotices.sum());
             assertEquals(Set.of(), unauditedWrites(admin), "writes missing from the audit log");
         }
@@ -115,10 +111,7 @@ final class SustainedDosAttackTest {
         }
     }
 
-    /**
-     * Runs the legitimate workload: node requests over reused and new connections, admin writes, and netmap changes
-     * that must reach every agent.
-     */
+    /** Runs legitimate node requests, admin writes and endpoint changes until the deadline. */
     private void runWorkload(SimulatedAgentFleet fleet, FabricCluster cluster, ControlClient admin, long deadline) {
         LatencySeries reusedConnection = report.series("node request, reused connection");
         LatencySeries newConnection = report.series("node request, new connection");
@@ -136,13 +129,9 @@ final class SustainedDosAttackTest {
             if (System.nanoTime() >= nextWrite) {
                 nextWrite = System.nanoTime() + WRITE_INTERVAL_NANOS;
                 String requestId = "decision-" + UUID.randomUUID();
+                var token = Map.of("role", "peer", "ttlSeconds", 600, "uses", 1);
                 long start = System.nanoTime();
-                admin.call(
-                        "POST",
-                        "/v1/tokens",
-                        Map.of("role", "peer", "ttlSeconds", 600, "uses", 1),
-                        String.class,
-                        requestId);
+                admin.call("POST", "/v1/tokens", token, String.class, requestId);
                 writeLatency.recordSince(start);
                 writeRequestIds.add(requestId);
                 long requestedAt = fleet.changeEndpoints(cluster.apiAddresses(), acknowledged);

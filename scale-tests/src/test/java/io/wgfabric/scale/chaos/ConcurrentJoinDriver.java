@@ -36,13 +36,7 @@ final class ConcurrentJoinDriver {
     private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    /**
-     * The result of one node's join.
-     *
-     * @param auditRequestId the request ID under which the audit log records the join
-     * @param outcome the node ID, or the reason for the rejection
-     * @param indeterminateAttempts the number of attempts that had an unknown outcome and were retried
-     */
+    /** The result of one node's join. {@code outcome} is the node ID or the reason for the rejection. */
     record JoinResult(String auditRequestId, String outcome, int indeterminateAttempts) {
         boolean isAdmitted() {
             return outcome.startsWith("n-");
@@ -54,19 +48,13 @@ final class ConcurrentJoinDriver {
     private final Runnable fault;
     private final AtomicInteger steps = new AtomicInteger();
 
-    /**
-     * Creates a driver that injects the given fault partway through the joins.
-     *
-     * @param managers one client per manager; nodes are spread over them round-robin and retry with the next
-     * @param triggerStep the sum of started and finished joins at which the fault is injected
-     */
+    /** Creates a driver that injects {@code fault} once started plus finished joins reach {@code triggerStep}. */
     ConcurrentJoinDriver(List<ControlClient> managers, int triggerStep, Runnable fault) {
         this.managers = managers;
         this.triggerStep = triggerStep;
         this.fault = fault;
     }
 
-    /** Runs the joins until every node has been admitted or rejected. */
     List<JoinResult> run(String token, int nodeCount) throws Exception {
         List<JoinRequest> requests = new ArrayList<>();
         List<String> auditRequestIds = new ArrayList<>();

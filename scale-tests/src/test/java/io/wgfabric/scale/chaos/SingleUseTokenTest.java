@@ -12,6 +12,7 @@ import io.wgfabric.core.crypto.PinnedTrustManager;
 import io.wgfabric.core.crypto.TlsContexts;
 import io.wgfabric.core.wire.JoinRequest;
 import io.wgfabric.core.wire.JoinResponse;
+import io.wgfabric.scale.chaos.ConcurrentJoinDriver.JoinResult;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
@@ -43,16 +44,10 @@ class SingleUseTokenTest {
     private static final int JOINS = 200;
     private static final int MANAGERS = 3;
 
-    /**
-     * For each round, the count of join starts plus join completions at which the leader is killed. Each of the two
-     * counts reaches 200.
-     */
+    /** For each round, the number of started plus finished joins (at most 400) at which the leader is killed. */
     private static final int[] KILL_STEPS = {210, 100, 150, 190, 201, 202, 205, 225, 250, 300};
 
-    /**
-     * The number of joins with a forged token. They are rejected before they become commands, so the audit log records
-     * only their count.
-     */
+    /** The number of joins with a forged token, which the audit log only counts. */
     private static final int FORGED_JOINS = 20;
 
     private static final Pattern REJECTION_COUNT = Pattern.compile("rejected (\\d+) times: token-malformed");
@@ -85,40 +80,34 @@ class SingleUseTokenTest {
         int nodesBefore = nodeCount();
         long auditCursor = lastAuditEntryNumber(false);
         long nodeAuditCursor = lastAuditEntryNumber(true);
-        joinWithForgedToken(leader, token.path("token").asString(""));
+        String tokenText = token.path("token").asString("");
+        joinWithForgedToken(leader, tokenText);
         AtomicInteger killCount = new AtomicInteger();
-        ConcurrentJoinDriver driver = new ConcurrentJoinDriver(
-                cluster.managers().stream()
-                        .map(manager -> client(
-                                manager,
-                                JoinToken.parseUnverified(token.path("token").asString())))
-                        .toList(),
-                killStep,
-                () -> {
-                    leader.kill();
-                    killCount.incrementAndGet();
-                });
-
+        JoinToken parsed = JoinToken.parseUnverified(tokenText);
+        List<ControlClient> clients = cluster.managers().stream()
+                .map(manager -> client(manager, parsed))
+                .toList();
+        ConcurrentJoinDriver driver = new ConcurrentJoinDriver(clients, killStep, () -> {
+            leader.kill();
+            killCount.incrementAndGet();
+        });
         long startNanos = System.nanoTime();
-        List<ConcurrentJoinDriver.JoinResult> results =
-                driver.run(token.path("token").asString(""), JOINS);
+        List<JoinResult> results = driver.run(tokenText, JOINS);
         long millis = (System.nanoTime() - startNanos) / 1_000_000;
 
         assertEquals(1, killCount.get(), round);
         List<String> admitted = results.stream()
-                .filter(ConcurrentJoinDriver.JoinResult::isAdmitted)
-                .map(ConcurrentJoinDriver.JoinResult::outcome)
+                .filter(JoinResult::isAdmitted)
+                .map(JoinResult::outcome)
                 .toList();
         assertEquals(1, admitted.size(), round + ": " + admitted);
-        assertEquals(
-                JOINS - 1,
-                results.stream()
-                        .filter(result -> result.outcome().equals("token-used-up"))
-                        .count(),
-                round);
+        long usedUp = results.stream()
+                .map(JoinResult::outcome)
+                .filter("token-used-up"::equals)
+                .count();
+        assertEquals(JOINS - 1, usedUp, round);
         assertEquals(nodesBefore + 1, nodeCount(), round);
-        JsonNode tokenInfo = cluster.restClient()
-                .sendWithRetry("GET", "/v1/tokens/" + token.path("id").asString(""), null);
+        JsonNode tokenInfo = get("/v1/tokens/" + token.path("id").asString(""));
         assertEquals(1, tokenInfo.path("used").asInt(), round);
         assertEquals(
                 admitted,
@@ -126,22 +115,15 @@ class SingleUseTokenTest {
                 round);
         assertEachJoinAuditedOnce(round, auditCursor, token.path("id").asString(""), results);
         Await.until(round, TIMEOUT, () -> countRejections(nodeAuditCursor) == FORGED_JOINS);
+        long retried = results.stream()
+                .filter(result -> result.indeterminateAttempts() > 0)
+                .count();
         System.out.printf(
-                "%s: killed %s at step %d of %d; admitted %s, rejected"
-                        + " %d; %d retried after an unknown outcome; %d ms%n",
-                round,
-                leader.name(),
-                killStep,
-                2 * JOINS,
-                admitted.get(0),
-                JOINS - 1,
-                results.stream()
-                        .filter(result -> result.indeterminateAttempts() > 0)
-                        .count(),
-                millis);
+                "%s: killed %s at step %d of %d; admitted %s, rejected %d;"
+                        + " %d retried after an unknown outcome; %d ms%n",
+                round, leader.name(), killStep, 2 * JOINS, admitted.get(0), JOINS - 1, retried, millis);
     }
 
-    /** Returns a client with which a new node can join through the given manager. */
     private static ControlClient client(FabricNode manager, JoinToken token) {
         return new ControlClient(
                 TlsContexts.context(new PinnedTrustManager(token.cluster(), token.pin(), InstantSource.system())),
@@ -149,11 +131,7 @@ class SingleUseTokenTest {
                 null);
     }
 
-    /**
-     * Asserts that the audit log has exactly one entry per join, regardless of retries and of the managers involved.
-     */
-    private void assertEachJoinAuditedOnce(
-            String round, long cursor, String tokenId, List<ConcurrentJoinDriver.JoinResult> results) {
+    private void assertEachJoinAuditedOnce(String round, long cursor, String tokenId, List<JoinResult> results) {
         Map<String, String> actual = new HashMap<>();
         for (JsonNode entry : auditEntries(false, cursor)) {
             if (entry.path("actor").path("id").asString("").equals(tokenId)) {
@@ -170,10 +148,7 @@ class SingleUseTokenTest {
         assertEquals(expected, actual, round);
     }
 
-    /**
-     * Sends joins with a forged token to a manager that will survive. A killed manager loses the rejections that it has
-     * counted but not yet recorded.
-     */
+    /** Sends joins with a forged token to a follower, because the killed leader would lose its rejection count. */
     private void joinWithForgedToken(FabricNode leader, String token) throws IOException {
         FabricNode survivor = cluster.managers().stream()
                 .filter(manager -> manager != leader)
@@ -205,8 +180,7 @@ class SingleUseTokenTest {
         long next = cursor;
         JsonNode items;
         do {
-            JsonNode page = cluster.restClient()
-                    .sendWithRetry("GET", "/v1/audit?limit=500&nodes=" + nodeLog + "&after=" + next, null);
+            JsonNode page = get("/v1/audit?limit=500&nodes=" + nodeLog + "&after=" + next);
             items = page.path("items");
             items.forEach(entries::add);
             next = page.path("next").asLong();
@@ -215,17 +189,14 @@ class SingleUseTokenTest {
     }
 
     private long lastAuditEntryNumber(boolean nodeLog) {
-        return cluster.restClient()
-                .sendWithRetry("GET", "/v1/audit?limit=1&nodes=" + nodeLog, null)
-                .path("next")
-                .asLong();
+        return get("/v1/audit?limit=1&nodes=" + nodeLog).path("next").asLong();
     }
 
     private int nodeCount() {
-        return cluster.restClient()
-                .sendWithRetry("GET", "/v1/status", null)
-                .path("nodes")
-                .path("total")
-                .asInt();
+        return get("/v1/status").at("/nodes/total").asInt();
+    }
+
+    private JsonNode get(String path) {
+        return cluster.restClient().sendWithRetry("GET", path, null);
     }
 }

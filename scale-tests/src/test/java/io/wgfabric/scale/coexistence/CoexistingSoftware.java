@@ -135,10 +135,7 @@ public enum CoexistingSoftware {
             until ping -c 1 -W 1 172.30.3.1; do :; done
             """),
 
-    /**
-     * The strongSwan IPsec VPN, run with userspace ESP because not every test kernel supports ESP. The rules and routes
-     * are the same.
-     */
+    /** The strongSwan IPsec VPN, with userspace ESP because not every test kernel supports ESP. */
     STRONGSWAN(
             "strongSwan full tunnel",
             List.of("ipsec", "/usr/lib/ipsec/charon"),

@@ -17,6 +17,7 @@ import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.PingStream;
 import io.wgfabric.simulation.netns.NamespaceHost;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -70,9 +71,7 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
                 "cleartext counters must detect unencrypted packets");
     }
 
-    /**
-     * Returns the third-party software to test, by default all of it. {@code -Dneighbours=UFW,DOCKER} selects a subset.
-     */
+    /** Returns the third-party software to test: all of it, or a subset such as {@code -Dneighbours=UFW,DOCKER}. */
     static Stream<CoexistingSoftware> selectedSoftware() {
         String selection = System.getProperty("neighbours");
         return selection == null
@@ -151,12 +150,9 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
     @Test
     void rejectsSharedSocketDirectoryBeforeUsingToken() {
         FabricNode second = cluster.createNode(Role.PEER, addHost("second"));
-        second.host()
-                .setWrapper(ExternalCommands.args(
-                        "sh",
-                        "-c",
-                        "mount --bind $0 /run/wireguard && exec \"$@\"",
-                        observer.host().socketDirectory()));
+        String script = "mount --bind $0 /run/wireguard && exec \"$@\"";
+        Path sockets = observer.host().socketDirectory();
+        second.host().setWrapper(ExternalCommands.args("sh", "-c", script, sockets));
         JoinToken token = cluster.createToken(Role.PEER, 1);
         second.launch(token);
         if (network.kernelHasWireGuard()) {
@@ -197,7 +193,6 @@ final class SoftwareCoexistenceTest extends NamespaceTestBase {
         return network.backbone().countedPackets(CLEARTEXT_TABLE) + host.countedPackets(CLEARTEXT_TABLE);
     }
 
-    /** Returns the problems that {@code fabric doctor} reports on a host. */
     private static String doctorFindings(NamespaceHost host) {
         return RestClient.parseJson(
                         host.runProgram(List.of("doctor", "-o", "json")).out())

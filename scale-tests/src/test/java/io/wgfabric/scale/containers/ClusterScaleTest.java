@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.wgfabric.api.common.Role;
 import io.wgfabric.scale.report.LoadTestReport;
-import io.wgfabric.scale.report.NodeTimelineEvent;
+import io.wgfabric.scale.report.NodeTimelineEvent.EventType;
 import io.wgfabric.scale.report.ReachabilityMatrix;
 import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
@@ -93,36 +93,18 @@ final class ClusterScaleTest {
         report.addEntry("times", "all pairs probed after the joins", seconds(mesh.elapsed()), "s");
     }
 
-    /**
-     * Adds a peer's join timings to the report's latency series and timeline. They are measured by the peer's own
-     * clock.
-     */
+    /** Adds a peer's join timings, measured by its own clock, to the report. */
     private void recordJoin(String label, FabricNode peer) {
         JoinTimings times = peer.joinTimings();
         Duration start = Duration.between(startTime, peer.startTime());
-        recordStep(
-                label + ": process start → certificate",
-                NodeTimelineEvent.EventType.JOINED,
-                peer,
-                start,
-                times.admitted());
-        recordStep(
-                label + ": process start → first handshake",
-                NodeTimelineEvent.EventType.FIRST_HANDSHAKE,
-                peer,
-                start,
-                times.handshake());
-        recordStep(
-                label + ": process start → first ping",
-                NodeTimelineEvent.EventType.FIRST_PING,
-                peer,
-                start,
-                times.firstPing());
-        report.recordEvent(start, NodeTimelineEvent.EventType.STARTED, peer.name());
+        String prefix = label + ": process start → ";
+        recordStep(prefix + "certificate", EventType.JOINED, peer, start, times.admitted());
+        recordStep(prefix + "first handshake", EventType.FIRST_HANDSHAKE, peer, start, times.handshake());
+        recordStep(prefix + "first ping", EventType.FIRST_PING, peer, start, times.firstPing());
+        report.recordEvent(start, EventType.STARTED, peer.name());
     }
 
-    private void recordStep(
-            String series, NodeTimelineEvent.EventType kind, FabricNode peer, Duration start, Duration elapsed) {
+    private void recordStep(String series, EventType kind, FabricNode peer, Duration start, Duration elapsed) {
         report.series(series).record(elapsed);
         report.recordEvent(start.plus(elapsed), kind, peer.name());
     }
@@ -190,7 +172,7 @@ final class ClusterScaleTest {
     private FabricNode killLeader() {
         FabricNode leader = cluster.leader();
         leader.kill();
-        report.recordEvent(NodeTimelineEvent.EventType.KILLED, leader.name());
+        report.recordEvent(EventType.KILLED, leader.name());
         long killedAt = System.nanoTime();
         cluster.createToken(Role.PEER, 1);
         report.series("leader killed → token created").recordSince(killedAt);
@@ -199,7 +181,7 @@ final class ClusterScaleTest {
 
     private void restart(FabricNode manager) {
         long start = System.nanoTime();
-        report.recordEvent(NodeTimelineEvent.EventType.RESTARTED, manager.name());
+        report.recordEvent(EventType.RESTARTED, manager.name());
         manager.restart();
         report.series("manager restarted → ready").recordSince(start);
     }
@@ -230,7 +212,7 @@ final class ClusterScaleTest {
             try (PingStream pings = LabScenarios.startTraffic(rotated, target)) {
                 pings.awaitReplies(1);
                 long start = System.nanoTime();
-                report.recordEvent(NodeTimelineEvent.EventType.ROTATED, rotated.name());
+                report.recordEvent(EventType.ROTATED, rotated.name());
                 cluster.rotateKeys(rotated);
                 report.series("key rotation: request → both new keys on all nodes")
                         .recordSince(start);
@@ -245,7 +227,7 @@ final class ClusterScaleTest {
         JoinToken token = cluster.createToken(Role.PEER, 5);
         List<String> nodeIds = cluster.runCliJson("node", "list").findValuesAsString("id");
         JsonNode revoked = cluster.runCliJson("token", "revoke", token.id());
-        report.recordEvent(NodeTimelineEvent.EventType.REVOKED, "join token");
+        report.recordEvent(EventType.REVOKED, "join token");
         assertEquals("revoked", revoked.path("state").asString(""));
         TestClusterException rejection = assertThrows(TestClusterException.class, () -> cluster.addPeer(token));
         assertTrue(rejection.message().contains("was revoked"), rejection.message());

@@ -37,9 +37,7 @@ final class ContainerClusterAcceptanceTest {
     private final FabricCluster cluster = clusterBuilder(PEERS).startEmpty();
     private final LabScenarios scenarios = new LabScenarios(cluster);
 
-    /**
-     * Returns the cluster configuration that all container tests share. Skips the test if containers are unavailable.
-     */
+    /** Returns the cluster configuration of all container tests, or skips the test if Docker is unavailable. */
     static FabricCluster.Builder clusterBuilder(int peers) {
         FabricCluster.assumeDockerAvailable();
         return FabricCluster.of(MANAGERS, peers)

@@ -11,18 +11,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.DoubleStream;
 
 /** Measures the CPU and memory usage of the nodes of an idle cluster. */
 final class IdleResourceUsage {
     private static final double KIB_PER_MIB = 1_024;
 
-    /** The name and unit of the metric for {@link ProcessResourceUsage#anonymousKib}. */
     private static final String ANONYMOUS_MEMORY = "anonymous memory, MiB";
 
     private static final List<String> PROGRAMS = List.of("java", "wireguard-go");
 
-    /** The resource usage of a node's processes at one instant. */
     private record ProcessSnapshot(long nanos, List<ProcessResourceUsage> processes) {
         private Duration cpu(String program) {
             return processes.stream()
@@ -76,7 +73,6 @@ final class IdleResourceUsage {
                 .add(value);
     }
 
-    /** Returns the combined CPU usage of all nodes as a percentage of one CPU. */
     double totalCpuPercent() {
         return totalCpuPercent;
     }
@@ -84,10 +80,8 @@ final class IdleResourceUsage {
     void addTo(LoadTestReport report) {
         values.forEach((group, metrics) -> metrics.forEach((name, samples) -> {
             String[] nameAndUnit = name.split(", ", -1);
-            double[] sorted = DoubleStream.of(
-                            samples.stream().mapToDouble(Double::doubleValue).toArray())
-                    .sorted()
-                    .toArray();
+            double[] sorted =
+                    samples.stream().mapToDouble(Double::doubleValue).sorted().toArray();
             report.addEntry(group, nameAndUnit[0] + ", median", sorted[sorted.length / 2], nameAndUnit[1]);
             report.addEntry(group, nameAndUnit[0] + ", max", sorted[sorted.length - 1], nameAndUnit[1]);
         }));

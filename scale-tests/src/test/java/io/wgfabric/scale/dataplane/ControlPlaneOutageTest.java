@@ -28,16 +28,10 @@ import tools.jackson.databind.JsonNode;
 final class ControlPlaneOutageTest {
     private static final Duration OUTAGE_DURATION = Duration.ofSeconds(Integer.getInteger("fabric.outage.seconds", 30));
 
-    /**
-     * The interval between datagrams in each direction. All pairs send at once, and two CPUs must have time left for
-     * other work.
-     */
+    /** The interval between datagrams, long enough for two CPUs to handle all pairs of nodes at once. */
     private static final Duration SEND_INTERVAL = Duration.ofMillis(50);
 
-    /**
-     * The maximum wait for new WireGuard sessions to be established. It exceeds the 10 s + 5 s that WireGuard waits for
-     * a reply before it starts a handshake.
-     */
+    /** The maximum wait for new WireGuard sessions: twice the 15 s after which WireGuard starts a handshake. */
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(30);
 
     private final FabricCluster cluster = TrafficHarness.sharedCluster();
@@ -78,29 +72,19 @@ final class ControlPlaneOutageTest {
             List<UdpFlow> unaffected = directions.stream()
                     .filter(direction -> !direction.involves(rebuilt))
                     .toList();
-            TrafficHarness.report(
-                    String.format(Locale.ROOT, "all managers down for %.0f s", outageSeconds),
-                    summary(
-                                    "pairs of the node whose WireGuard was killed",
-                                    directions.stream()
-                                            .filter(direction -> direction.involves(rebuilt))
-                                            .toList())
-                            + summary("all other pairs", unaffected)
-                            + String.format(
-                                    Locale.ROOT,
-                                    "all pairs recovered %.1f s after the interface was"
-                                            + " killed (%.1f s after the agent started)%n",
-                                    downtimeSeconds,
-                                    reconnectTime.toMillis() / 1e3)
-                            + "at the end of the outage, every pair carried traffic within "
-                            + Durations.format(finalCheckTime)
-                            + "\nafter the managers restarted, all nodes converged within "
-                            + Durations.format(convergenceTime));
+            List<UdpFlow> affected =
+                    directions.stream().filter(flow -> flow.involves(rebuilt)).toList();
+            String recovery =
+                    "all pairs recovered %.1f s after the interface was killed (%.1f s after the agent started)%n";
+            String report = summary("pairs of the node whose WireGuard was killed", affected)
+                    + summary("all other pairs", unaffected)
+                    + String.format(Locale.ROOT, recovery, downtimeSeconds, reconnectTime.toMillis() / 1e3)
+                    + "at the end of the outage, every pair carried traffic within " + Durations.format(finalCheckTime)
+                    + "\nafter the managers restarted, all nodes converged within " + Durations.format(convergenceTime);
+            TrafficHarness.report(String.format(Locale.ROOT, "all managers down for %.0f s", outageSeconds), report);
             assertEquals(
                     List.of(),
-                    unaffected.stream()
-                            .filter(direction -> direction.lost() > 0)
-                            .toList());
+                    unaffected.stream().filter(flow -> flow.lost() > 0).toList());
             assertEquals(nodeCount, listNodes().size(), "ephemeral nodes must not expire while all managers are down");
         } finally {
             cluster.remove(ephemeral);
@@ -126,14 +110,8 @@ final class ControlPlaneOutageTest {
                 .mapToDouble(direction -> direction.receiveStats().longestGapMillis())
                 .max()
                 .orElse(0);
-        return String.format(
-                Locale.ROOT,
-                "%s: %d directions, %d sent, %d lost, longest gap %.0f ms%n",
-                label,
-                directions.size(),
-                sent,
-                lost,
-                maxGapMillis);
+        String format = "%s: %d directions, %d sent, %d lost, longest gap %.0f ms%n";
+        return String.format(Locale.ROOT, format, label, directions.size(), sent, lost, maxGapMillis);
     }
 
     private List<JsonNode> listNodes() {

@@ -41,10 +41,7 @@ final class KeyRotationTrafficTest {
     private static final int ROTATIONS = Integer.getInteger("fabric.rotations", 2);
     private static final int KILLS = Integer.getInteger("fabric.kills", 2);
 
-    /**
-     * How long a node is partitioned: long enough to be reported offline, but too short for the rotation to proceed
-     * without it.
-     */
+    /** How long a node is partitioned: enough to be reported offline, but not for key rotation to skip it. */
     private static final Duration PARTITION_DURATION = Duration.ofSeconds(20);
 
     private final FabricCluster cluster = TrafficHarness.sharedCluster();
@@ -118,11 +115,7 @@ final class KeyRotationTrafficTest {
         assertNoFaults(runWithTraffic("leader crash during rotation", Set.of(), flows -> {
             FabricNode leader = cluster.leader();
             Map<FabricNode, Set<String>> before = rotations.currentKeys(List.of(peer(1)));
-            rotations.startRotation(peer(1));
-            Await.until(
-                    "the rotation to reach its move phase",
-                    () -> rotations.phase(peer(1)).startsWith("move"));
-            String phase = rotations.phase(peer(1));
+            String phase = startRotationAndAwaitMovePhase();
             leader.kill();
             Duration elapsed;
             try {
@@ -174,11 +167,7 @@ final class KeyRotationTrafficTest {
     @Order(5)
     void abortsRotationOfStoppedAgentAndKeepsTunnels() {
         assertNoFaults(runWithTraffic("p1's agent stops during rotation", Set.of(), flows -> {
-            rotations.startRotation(peer(1));
-            Await.until(
-                    "the rotation to reach its move phase",
-                    () -> rotations.phase(peer(1)).startsWith("move"));
-            String phase = rotations.phase(peer(1));
+            String phase = startRotationAndAwaitMovePhase();
             peer(1).kill();
             Duration abortTime = Await.until("the rotation to be aborted", () -> rotations.isIdle(peer(1)));
             Duration trafficCheckTime = flows.awaitDelivery(direction -> true, Duration.ofSeconds(5));
@@ -189,6 +178,14 @@ final class KeyRotationTrafficTest {
                     + "; all pairs still carried traffic (" + Durations.format(trafficCheckTime) + "); converged "
                     + Durations.format(convergenceTime) + " after the restart";
         }));
+    }
+
+    private String startRotationAndAwaitMovePhase() {
+        rotations.startRotation(peer(1));
+        Await.until(
+                "the rotation to reach its move phase",
+                () -> rotations.phase(peer(1)).startsWith("move"));
+        return rotations.phase(peer(1));
     }
 
     private boolean isOnlineAndIdle(FabricNode node) {
@@ -215,17 +212,10 @@ final class KeyRotationTrafficTest {
                 boolean rotated = cluster.publicKeys(peer(1)).stream()
                         .noneMatch(before.getOrDefault(peer(1), Set.of())::contains);
                 Duration recoveryTime = flows.awaitDelivery(direction -> true, Duration.ofSeconds(10));
-                summary.append("killed after ")
-                        .append(delayMillis)
-                        .append(" ms in phase ")
-                        .append(phase.isEmpty() ? "idle" : phase)
-                        .append(": ")
-                        .append(rotated ? "completed" : "aborted")
-                        .append(" after ")
-                        .append(Durations.format(rotationTime))
-                        .append(", all pairs carried traffic after ")
-                        .append(Durations.format(recoveryTime))
-                        .append('\n');
+                summary.append(
+                        "killed after " + delayMillis + " ms in phase " + (phase.isEmpty() ? "idle" : phase) + ": "
+                                + (rotated ? "completed" : "aborted") + " after " + Durations.format(rotationTime)
+                                + ", all pairs carried traffic after " + Durations.format(recoveryTime) + "\n");
             }
             return summary.toString();
         }));

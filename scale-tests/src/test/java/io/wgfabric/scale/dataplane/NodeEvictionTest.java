@@ -23,7 +23,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -98,13 +97,9 @@ final class NodeEvictionTest {
 
     private static String summarize(List<Double> seconds) {
         List<Double> sorted = seconds.stream().sorted().toList();
-        return String.format(
-                Locale.ROOT,
-                "min %.3f s, median %.3f s, max %.3f s over %d interfaces",
-                sorted.get(0),
-                sorted.get(sorted.size() / 2),
-                sorted.get(sorted.size() - 1),
-                sorted.size());
+        String format = "min %.3f s, median %.3f s, max %.3f s over %d interfaces";
+        int count = sorted.size();
+        return String.format(Locale.ROOT, format, sorted.get(0), sorted.get(count / 2), sorted.get(count - 1), count);
     }
 
     private static void checkLatency(String name, List<Double> seconds) {
@@ -178,9 +173,8 @@ final class NodeEvictionTest {
             JoinToken token = cluster.createToken(Role.PEER, 2);
             Set<FabricNode> joined = Set.copyOf(cluster.addPeers(2, token));
             cluster.awaitMesh().requireComplete();
-            Set<String> keys = new TreeSet<>(joined.stream()
-                    .flatMap(node -> cluster.publicKeys(node).stream())
-                    .collect(Collectors.toSet()));
+            Set<String> keys = new TreeSet<>();
+            joined.forEach(node -> keys.addAll(cluster.publicKeys(node)));
             seconds.addAll(measureEviction(
                     runningNodesExcept(joined),
                     keys,

@@ -96,10 +96,7 @@ final class PresharedKeyTrafficTest {
         assertEquals(List.of(), outcome.violations());
     }
 
-    /**
-     * Verifies that a restarted agent restores its PSKs while all managers are down. The interface is deleted too, so
-     * every PSK must come from the node's stored state.
-     */
+    /** The interface is deleted too, so every pre-shared key must come from the agent's stored state. */
     @Test
     @Order(2)
     void agentRestoresPsksWithoutManagers() {

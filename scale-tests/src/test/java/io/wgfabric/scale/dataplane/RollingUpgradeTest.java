@@ -45,10 +45,7 @@ final class RollingUpgradeTest {
     @SuppressWarnings("NullAway.Init")
     private FabricCluster cluster;
 
-    /**
-     * Unpacks a package and returns its launcher. Runs the launcher once to create its class-data-sharing archive, as
-     * after an installation.
-     */
+    /** Unpacks a Debian package and returns its launcher, run once to create its class-data-sharing archive. */
     private Path unpack(String file, String name) {
         ExternalCommands.runChecked("dpkg-deb", "-x", PACKAGES.resolve(file).toString(), directory.toString());
         Path launcher = directory.resolve("usr/share/" + name + "/fabric");

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.machine.Durations;
 import io.wgfabric.simulation.netns.NamespaceHost;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -22,11 +23,8 @@ final class DeviceQuickStartTest extends NamespaceTestBase {
         table.addRow(
                 "device add, wg-quick up", Durations.measure(() -> wgQuickUp(phone, addDevice(phone, "phone.conf"))));
         String ping = "mount --bind /run/resolv.conf /etc/resolv.conf; RES_OPTIONS=timeout:1 ping -c 1 -W 1 m1";
-        table.addRow(
-                "ping m1",
-                await(
-                        "m1 to reply to a ping by name",
-                        () -> phone.run("sh", "-ec", ping).ok()));
+        BooleanSupplier replies = () -> phone.run("sh", "-ec", ping).ok();
+        table.addRow("ping m1", await("m1 to reply to a ping by name", replies));
         advertiseAndApprove(cluster.manager(), "0.0.0.0/0");
         assertTrue(cluster.manager()
                 .runCli("device", "add", "laptop", "--use-exit-node", "--qr")

@@ -32,9 +32,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
     private static final Duration PING_INTERVAL = Duration.ofMillis(100);
     private static final Address SERVER = Address.parse("10.8.0.1");
 
-    /**
-     * The endpoint address in the device configurations. It moves between hosts like a cloud provider's floating IP.
-     */
+    /** The endpoint in the device configurations. It moves between hosts like a cloud provider's floating IP. */
     private static final Address FLOATING_IP = Address.parse("203.0.113.1");
 
     private final FabricNode db = addPeer("db");
@@ -71,10 +69,7 @@ final class GatewayFailoverTest extends NamespaceTestBase {
         return Durations.max(outages);
     }
 
-    /**
-     * Configures a device and returns its {@code [Peer]} section for the server. Every second section is in wg-easy's
-     * format.
-     */
+    /** Configures a device and returns its {@code [Peer]} section for the server, every other one in wg-easy format. */
     private String configureClient(int index, String serverKey) {
         NamespaceHost device = devices.get(index);
         String privateKey = device.sh("wg genkey");
@@ -133,21 +128,16 @@ final class GatewayFailoverTest extends NamespaceTestBase {
     @Order(2)
     @Test
     void meshKeyRotationLosesNoDevicePackets() {
-        assertEquals(
-                Duration.ZERO,
-                measureOutage(
-                        "key rotation on all nodes",
-                        db.v4(),
-                        () -> cluster.nodes().forEach(cluster::rotateKeys)));
+        Runnable rotateAll = () -> cluster.nodes().forEach(cluster::rotateKeys);
+        assertEquals(Duration.ZERO, measureOutage("key rotation on all nodes", db.v4(), rotateAll));
     }
 
     @Order(3)
     @Test
     void survivingGatewayTakesOverDevices() {
-        checkLatency(
-                "gateway failover",
-                20,
-                measureOutage("gateway crash, other gateway takes over", db.v4(), firstGateway.host()::powerOff));
+        Duration outage =
+                measureOutage("gateway crash, other gateway takes over", db.v4(), firstGateway.host()::powerOff);
+        checkLatency("gateway failover", 20, outage);
         assertEquals(Duration.ZERO, measureOutage("gateway restart", db.v4(), () -> restartGateway(firstGateway)));
     }
 
@@ -156,14 +146,12 @@ final class GatewayFailoverTest extends NamespaceTestBase {
     void firewalledDevicesFailOverByDns() {
         devices.forEach(device -> device.nft(
                 "table inet nat { chain in { type filter hook input priority 0; iifname eth0 ct state new drop; }; }"));
-        checkLatency(
-                "gateway failover by DNS",
-                30,
-                measureOutage("gateway crash, devices re-resolve the endpoint", db.v4(), () -> {
-                    secondGateway.host().powerOff();
-                    devices.forEach(device ->
-                            device.sh("wg set home peer $(wg show home peers) endpoint vpn.example.org:51900"));
-                }));
+        Duration outage = measureOutage("gateway crash, devices re-resolve the endpoint", db.v4(), () -> {
+            secondGateway.host().powerOff();
+            devices.forEach(
+                    device -> device.sh("wg set home peer $(wg show home peers) endpoint vpn.example.org:51900"));
+        });
+        checkLatency("gateway failover by DNS", 30, outage);
         restartGateway(secondGateway);
     }
 
@@ -172,12 +160,10 @@ final class GatewayFailoverTest extends NamespaceTestBase {
     void passiveDevicesFailOverByFloatingIp() {
         // Each device still has a conntrack entry for the second gateway and would otherwise accept its handshake.
         devices.forEach(device -> device.nft("add rule inet nat in ip saddr " + secondGateway.address() + " drop"));
-        checkLatency(
-                "gateway failover by floating address",
-                30,
-                measureOutage("gateway crash, floating IP moves", db.v4(), () -> {
-                    firstGateway.host().powerOff();
-                    network.addAddress(secondGateway.host(), FLOATING_IP);
-                }));
+        Duration outage = measureOutage("gateway crash, floating IP moves", db.v4(), () -> {
+            firstGateway.host().powerOff();
+            network.addAddress(secondGateway.host(), FLOATING_IP);
+        });
+        checkLatency("gateway failover by floating address", 30, outage);
     }
 }

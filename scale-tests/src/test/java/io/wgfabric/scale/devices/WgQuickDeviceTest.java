@@ -10,6 +10,7 @@ import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.TestFiles;
 import io.wgfabric.simulation.netns.NamespaceHost;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -49,16 +50,11 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
     }
 
     private void awaitReachesAll(NamespaceHost device) {
+        FabricNode manager = cluster.manager();
         await(
                 device + " to reach all addresses",
                 () -> device.reaches(
-                        db.v4(),
-                        db.v6(),
-                        printer,
-                        gateway.v4(),
-                        gateway.v6(),
-                        cluster.manager().v4(),
-                        phoneAddress));
+                        db.v4(), db.v6(), printer, gateway.v4(), gateway.v6(), manager.v4(), phoneAddress));
     }
 
     @Order(1)
@@ -68,12 +64,10 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
         phone.sh("ping -c 1 db; dig +short +tcp db.fabric.internal | grep -x $1", db.v4());
         assertEquals("192.0.2.80", phone.sh("dig +short www.example.org"));
         db.host().sh("ping -c 1 phone");
-        await(
-                "the device list to show traffic",
-                () -> cluster.runCliJson("device", "list")
-                                .at("/0/device/sentBytes")
-                                .asLong()
-                        > 0);
+        await("the device list to show traffic", () -> {
+            var devices = cluster.runCliJson("device", "list");
+            return devices.at("/0/device/sentBytes").asLong() > 0;
+        });
         System.out.println(cluster.manager().runCli("device", "list"));
         assertTrue(gateway.runCli("doctor").contains("wgf0d is listening on 51822/udp"));
     }
@@ -144,11 +138,9 @@ final class WgQuickDeviceTest extends NamespaceTestBase {
     @Test
     void quarantineAndExpiryDisconnectDevice() {
         cluster.runCliJson("node", "quarantine", "phone", "--reason", "lost");
-        table.addRow(
-                "quarantined device loses access",
-                await(
-                        "the quarantined device to lose access",
-                        () -> !phone.reaches(gateway.v4()) && !phone.reaches(db.v4())));
+        Duration cutOff = await(
+                "the quarantined device to lose access", () -> !phone.reaches(gateway.v4()) && !phone.reaches(db.v4()));
+        table.addRow("quarantined device loses access", cutOff);
         NamespaceHost guest = addHost("guest");
         wgQuickUp(guest, addDevice(guest, "guest.conf", "--ttl", "20s"));
         table.addRow("first ping reply to a new device", guest.awaitPing(db.v4()));

@@ -35,10 +35,7 @@ final class DnsResolutionTest extends NamespaceTestBase {
         echo nameserver $1 | resolvconf -a eth0.dhcp
         """;
 
-    /**
-     * The setup script of each host, keyed by Debian package name. A script returns once the host uses the public DNS
-     * server.
-     */
+    /** For each Debian resolver package, a script that makes a host use it with the public DNS server. */
     private static final Map<String, String> RESOLVER_SETUP = new TreeMap<>(Map.of(
             "systemd-resolved",
             "useradd -r systemd-resolve || :\n" + START_DBUS + """
@@ -174,28 +171,19 @@ final class DnsResolutionTest extends NamespaceTestBase {
         nodes.forEach((resolver, node) -> {
             // A host without a local resolver does not know the agent's DNS server, so pass it to dig.
             String server = nodesUsingAgentDns().contains(node) ? "" : " -p 51818 @" + node.v4();
-            Map<String, List<String>> programs = Map.of(
-                    "getent",
-                    List.of("getent", "ahostsv4"),
-                    "dig",
-                    List.of(("dig +short" + server).split(" ", -1)),
-                    "Java",
-                    JvmCommands.forMainClass(HostnameLookupMain.class));
-            new TreeMap<>(programs).forEach((program, command) -> {
+            Map<String, List<String>> programs = new TreeMap<>();
+            programs.put("getent", List.of("getent", "ahostsv4"));
+            programs.put("dig", List.of(("dig +short" + server).split(" ", -1)));
+            programs.put("Java", JvmCommands.forMainClass(HostnameLookupMain.class));
+            programs.forEach((program, command) -> {
                 long start = System.nanoTime();
                 String output = node.host().sh("\"$@\"", command, names);
-                table.addRow(
-                        resolver,
-                        managerState,
-                        program,
-                        RECORDS,
-                        "%.2f".formatted(Durations.since(start).toNanos() / 1e6 / RECORDS));
-                assertEquals(
-                        RECORDS,
-                        output.lines()
-                                .filter(line -> line.matches(db.v4() + "( +STREAM.*)?"))
-                                .count(),
-                        program + " with " + resolver);
+                double millisPerName = Durations.since(start).toNanos() / 1e6 / RECORDS;
+                table.addRow(resolver, managerState, program, RECORDS, "%.2f".formatted(millisPerName));
+                String answer = db.v4() + "( +STREAM.*)?";
+                long resolved =
+                        output.lines().filter(line -> line.matches(answer)).count();
+                assertEquals(RECORDS, resolved, program + " with " + resolver);
             });
             assertEquals(
                     7,
@@ -204,7 +192,6 @@ final class DnsResolutionTest extends NamespaceTestBase {
         });
     }
 
-    /** Prints the address of each hostname argument. */
     static final class HostnameLookupMain {
         private HostnameLookupMain() {}
 

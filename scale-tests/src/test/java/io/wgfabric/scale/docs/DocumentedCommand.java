@@ -12,15 +12,10 @@ import java.util.regex.Pattern;
 /**
  * A {@code fabric} command that appears in a document, script or help text.
  *
- * @param location the file and line, or the help page
- * @param arguments the command's arguments
  * @param complete whether the command is meant to be run as written, rather than just referred to
  */
 record DocumentedCommand(String location, List<String> arguments, boolean complete) {
-    /**
-     * Matches the start of a {@code fabric} command. It does not match the end of a path or of a name such as
-     * wireguard-fabric, nor a user or volume name.
-     */
+    /** Matches the start of a {@code fabric} command, but not a path or name that ends in "fabric". */
     private static final Pattern COMMAND =
             Pattern.compile("(?<![\\w./@-])(?<!-u )(?:\\./|/usr/bin/)?fabric (?=[a-z-]+(?:[^\\w/-]|$))");
 
@@ -41,15 +36,11 @@ record DocumentedCommand(String location, List<String> arguments, boolean comple
         return arguments.stream().anyMatch(DocumentedCommand::isPlaceholder);
     }
 
-    /** Returns whether the word is a placeholder that the reader must replace. */
     static boolean isPlaceholder(String word) {
         return word.matches(".*([A-Z]{2}|\\$).*");
     }
 
-    /**
-     * Finds the commands in a Markdown file. Only code blocks and spans are searched, because prose also uses the word
-     * "fabric".
-     */
+    /** Finds the {@code fabric} commands in the code blocks and code spans of a Markdown file. */
     static List<DocumentedCommand> findInMarkdown(Path file) throws IOException {
         List<DocumentedCommand> commands = new ArrayList<>();
         StringBuilder prose = new StringBuilder();
@@ -72,11 +63,7 @@ record DocumentedCommand(String location, List<String> arguments, boolean comple
         return commands;
     }
 
-    /**
-     * Finds the commands in a script or configuration file, treating comments as prose.
-     *
-     * @param subcommands the names of the existing subcommands
-     */
+    /** Finds the {@code fabric} commands in a script or configuration file that use one of the given subcommands. */
     static List<DocumentedCommand> findInScript(Path file, Set<String> subcommands) throws IOException {
         List<DocumentedCommand> commands = new ArrayList<>();
         int lineNumber = 0;

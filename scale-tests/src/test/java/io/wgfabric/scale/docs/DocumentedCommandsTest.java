@@ -38,7 +38,6 @@ final class DocumentedCommandsTest {
         return root;
     }
 
-    /** Returns the parse errors of a command, or an empty list if it is valid. */
     private static List<String> parseErrors(DocumentedCommand mention) {
         return PARSER.parseArgs(mention.arguments().toArray(String[]::new)).asCommandLineList().stream()
                 .flatMap(commandLine -> commandLine.getParseResult().errors().stream())
@@ -58,13 +57,8 @@ final class DocumentedCommandsTest {
 
     private static void assertAllParse(List<DocumentedCommand> mentions, int minCount) {
         assertTrue(mentions.size() >= minCount, "found only " + mentions.size() + " commands");
-        assertEquals(
-                "",
-                String.join(
-                        "\n",
-                        mentions.stream()
-                                .flatMap(mention -> parseErrors(mention).stream())
-                                .toList()));
+        Stream<String> errors = mentions.stream().flatMap(mention -> parseErrors(mention).stream());
+        assertEquals("", String.join("\n", errors.toList()));
     }
 
     private static List<Path> files(String directory) throws IOException {
@@ -111,10 +105,7 @@ final class DocumentedCommandsTest {
         assertAllParse(mentions, 80);
     }
 
-    /**
-     * Verifies that the setup in docs/COMPARISON.md takes the stated number of commands. {@code RunbookTest} executes
-     * these commands.
-     */
+    /** Only counts the setup commands in docs/COMPARISON.md; {@code RunbookTest} executes them. */
     @Test
     void comparisonPageCommandCountsAreCorrect() throws IOException {
         List<String> commands = MarkdownTranscript.read(ROOT.resolve("docs/COMPARISON.md")).entries().stream()
@@ -140,16 +131,12 @@ final class DocumentedCommandsTest {
                 "fabric token create --role worker",
                 "fabric token create",
                 "fabric node quarantine web-1 --reason lost laptop")) {
-            assertFalse(
-                    parseErrors(DocumentedCommand.findIn("here", invalid, true).get(0))
-                            .isEmpty(),
-                    invalid);
+            DocumentedCommand command =
+                    DocumentedCommand.findIn("here", invalid, true).get(0);
+            assertFalse(parseErrors(command).isEmpty(), invalid);
         }
-        assertEquals(
-                List.of("node", "quarantine", "web-1", "--reason", "lost; sold"),
-                DocumentedCommand.findIn(
-                                "here", "# fabric node quarantine web-1 --reason \"lost; sold\"   # at once", true)
-                        .get(0)
-                        .arguments());
+        String line = "# fabric node quarantine web-1 --reason \"lost; sold\"   # at once";
+        DocumentedCommand quoted = DocumentedCommand.findIn("here", line, true).get(0);
+        assertEquals(List.of("node", "quarantine", "web-1", "--reason", "lost; sold"), quoted.arguments());
     }
 }

@@ -23,11 +23,7 @@ final class MarkdownTranscript {
     private final List<Entry> entries = new ArrayList<>();
     private final List<String> orphanedLines = new ArrayList<>();
 
-    /**
-     * One shell command in the document, with its host and expected output.
-     *
-     * @param line the zero-based line number of the command in the document
-     */
+    /** One shell command in the document, with its zero-based line number, host and expected output. */
     record Entry(String section, int line, String indent, String host, String command, List<String> output) {
         Entry {
             output = List.copyOf(output);

@@ -27,21 +27,14 @@ final class RunbookTest {
     private static final boolean UPDATE_DOCUMENT = Boolean.getBoolean("runbook.write");
 
     /** The hosts to power off at the start of a section, keyed by section heading. */
-    private static final Map<String, List<String>> HOSTS_TO_CRASH = Map.of(
-            "Replace a dead manager",
-            List.of("m3"),
-            "Lose the majority",
-            List.of("m1", "m2"),
-            "Restore when no manager is left",
-            List.of("m1", "m3"),
-            "The first disk",
-            List.of("m1"),
-            "The second disk",
-            List.of("m2"),
-            "The third disk",
-            List.of("m3"),
-            "All disks",
-            List.of("m1", "m2", "m3"));
+    private static final Map<String, List<String>> HOSTS_TO_CRASH = Map.ofEntries(
+            Map.entry("Replace a dead manager", List.of("m3")),
+            Map.entry("Lose the majority", List.of("m1", "m2")),
+            Map.entry("Restore when no manager is left", List.of("m1", "m3")),
+            Map.entry("The first disk", List.of("m1")),
+            Map.entry("The second disk", List.of("m2")),
+            Map.entry("The third disk", List.of("m3")),
+            Map.entry("All disks", List.of("m1", "m2", "m3")));
 
     /** The hosts that get a new address at the start of a section, keyed by section heading. */
     private static final Map<String, List<String>> HOSTS_TO_RENUMBER =
@@ -90,10 +83,7 @@ final class RunbookTest {
         assertEquals("", String.join("\n\n", failures));
     }
 
-    /**
-     * Runs one documented command and describes any difference from its documented output. Returns an empty string if
-     * there is none. It does not throw on failure, so that later entries still run.
-     */
+    /** Runs one documented command and describes how its output differs from the document, or returns "". */
     private String runEntry(TranscriptRunner runner, Entry entry) {
         StepResult result;
         try {

@@ -1,5 +1,6 @@
 package io.wgfabric.scale.docs;
 
+import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toCollection;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -88,10 +89,7 @@ final class StageCoverageTest {
         assertContainsAll(matches("(?m)^ +bench (\\w+)", stages), benchmarks, "benchmarks without a stage");
     }
 
-    /**
-     * Verifies that every main class in the test sources is used. A benchmark in the test sources must be a tagged
-     * test, because no stage calls a main method there.
-     */
+    /** A benchmark in the test sources must be a tagged test, because CI calls no main method there. */
     @Test
     void everyMainClassInTestSourcesIsUsed() {
         for (Path module : modules) {
@@ -141,11 +139,9 @@ final class StageCoverageTest {
 
     /** Returns the code of all CI scripts, without their references to themselves. */
     private static String scripts() {
-        return String.join(
-                "\n",
-                list(ROOT.resolve(".ci")).stream()
-                        .map(script -> withoutComments(script).replace(".ci/" + name(script), ""))
-                        .toList());
+        return list(ROOT.resolve(".ci")).stream()
+                .map(script -> withoutComments(script).replace(".ci/" + name(script), ""))
+                .collect(joining("\n"));
     }
 
     private static void assertContainsAll(Collection<String> covered, Set<String> all, String message) {
@@ -154,7 +150,6 @@ final class StageCoverageTest {
                 List.of(), all.stream().filter(each -> !covered.contains(each)).toList(), message);
     }
 
-    /** Returns the first capturing group of each match. */
     private static Set<String> matches(String regex, String text) {
         return Pattern.compile(regex)
                 .matcher(text)

@@ -41,10 +41,8 @@ final class TerminalScreenshotsTest {
                 assertEquals(0, runner.run(Entry.of(line)).status(), line);
             }
             // Wait until the managers report m3 as offline before taking the screenshots.
-            assertEquals(
-                    0,
-                    runner.run(Entry.of("m1$ fabric node show m3", "status: offline", "..."))
-                            .status());
+            Entry showOffline = Entry.of("m1$ fabric node show m3", "status: offline", "...");
+            assertEquals(0, runner.run(showOffline).status());
             for (String command : List.of(
                     "fabric status",
                     "fabric node list",

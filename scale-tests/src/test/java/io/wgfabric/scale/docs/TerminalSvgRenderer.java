@@ -29,11 +29,6 @@ final class TerminalSvgRenderer {
 
     private TerminalSvgRenderer() {}
 
-    /**
-     * Renders a command and its output as an SVG image.
-     *
-     * @param command the command, which becomes the first line and the label of the image
-     */
     static String render(String command, String output) {
         String text = "\u001b[1m$ " + command + "\u001b[0m\n"
                 + OVERWRITTEN_TEXT.matcher(output).replaceAll("").stripTrailing();

@@ -18,10 +18,7 @@ import java.util.regex.Pattern;
 final class TestHostTerminal {
     private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(60);
 
-    /**
-     * The script that runs one command. Its arguments are the hostname, the host's disk, the shared directory and the
-     * command line.
-     */
+    /** Runs one command line ($3) on a test host, given its hostname ($0), disk ($1) and shared directory ($2). */
     private static final String SHELL_SCRIPT = "unset FABRIC_DATA; hostname \"$0\" && mount --bind \"$1/lib\" /var/lib"
             + " && { [ -e \"$1/hosts\" ] || cp \"$2/hosts\" \"$1/hosts\"; }"
             + " && mount --bind \"$1/hosts\" /etc/hosts && cd \"$2/desk\" && exec bash -c \"$3\" 2>&1";
@@ -38,12 +35,7 @@ final class TestHostTerminal {
     private final Path disk;
     private final Path sharedDirectory;
 
-    /**
-     * Creates a terminal on the given test host.
-     *
-     * @param sharedDirectory the directory that all hosts share; it holds the hosts file, the {@code fabric} launcher
-     *     and files that are passed between hosts
-     */
+    /** Creates a terminal. {@code sharedDirectory} holds the files that all hosts share, such as the launcher. */
     TestHostTerminal(String name, NamespaceHost host, Path sharedDirectory) {
         this.name = name;
         this.host = host;
@@ -60,24 +52,13 @@ final class TestHostTerminal {
     }
 
     private List<String> shellCommand(String command) {
-        return List.of(
-                "unshare",
-                "--uts",
-                "sh",
-                "-c",
-                SHELL_SCRIPT,
-                name,
-                disk.toString(),
-                sharedDirectory.toString(),
-                command);
+        return ExternalCommands.args(
+                "unshare", "--uts", "sh", "-c", SHELL_SCRIPT, name, disk, sharedDirectory, command);
     }
 
     private Map<String, String> environment() {
-        return Map.of(
-                "PATH",
-                sharedDirectory.resolve("bin") + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-                "FABRIC_HOME",
-                disk.resolve("contexts").toString());
+        String path = sharedDirectory.resolve("bin") + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+        return Map.of("PATH", path, "FABRIC_HOME", disk.resolve("contexts").toString());
     }
 
     CommandOutput run(String command) {
@@ -89,11 +70,7 @@ final class TestHostTerminal {
         return host;
     }
 
-    /**
-     * Starts a daemon and returns once it is ready or has exited.
-     *
-     * @param returnWhenWaiting whether to return as soon as the daemon prints what it is waiting for
-     */
+    /** Starts a daemon and returns once it is ready, has exited or, optionally, prints what it is waiting for. */
     CommandOutput startDaemon(String command, boolean returnWhenWaiting) {
         // The previous daemon may still be exiting: an agent stops on its own after its node is removed.
         host.awaitExit();

@@ -19,10 +19,7 @@ final class TranscriptMatcher {
     /** Matches progress lines, which are printed only if a step takes seconds, as it can on a busy host. */
     private static final Pattern PROGRESS = Pattern.compile("[Ww]aiting for .*");
 
-    /**
-     * Matches the rows of {@code fabric doctor} output that depend on the WireGuard backend. This includes wrapped
-     * lines. The userspace backend has more prerequisites than the kernel one.
-     */
+    /** Matches the rows of {@code fabric doctor} output that differ between kernel and userspace WireGuard. */
     private static final Pattern BACKEND_ROW = Pattern.compile("(?m)^(wireguard|tun|limits) +ok .*(\\n +\\S.*)*");
 
     private static final Map<Pattern, String> NORMALIZATIONS = normalizations();
@@ -63,10 +60,7 @@ final class TranscriptMatcher {
         return expected.isEmpty() && (isPartial(documented) || actual.isEmpty());
     }
 
-    /**
-     * Masks variable values and sorts the words of each line, because cluster objects are listed in the order of their
-     * random IDs.
-     */
+    /** Masks values that vary between runs, and sorts each line's words because lists are ordered by random ID. */
     private static List<String> normalize(List<String> lines) {
         List<String> normalized = new ArrayList<>();
         String output = BACKEND_ROW.matcher(String.join("\n", lines)).replaceAll("");

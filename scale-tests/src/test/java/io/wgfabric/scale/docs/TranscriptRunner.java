@@ -47,10 +47,7 @@ final class TranscriptRunner implements AutoCloseable {
     private static final Pattern TOKEN = Pattern.compile("(server|peer) join --token (\\S{40,})");
     private static final Pattern ID = Pattern.compile("\\b(?:([a-z])-[0-9a-v]{13}|(join):[0-9a-f]{8,})\\b");
 
-    /**
-     * How long to retry a command until its output matches. Nodes need up to a minute to get certificates from a new
-     * CA.
-     */
+    /** How long to retry a command until its output matches. A CA rotation can take up to a minute. */
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(100);
 
     private final NamespaceNetwork network = NamespaceNetwork.open(NamespaceNetwork.Topology.ROUTED);
@@ -122,10 +119,9 @@ final class TranscriptRunner implements AutoCloseable {
         CommandOutput output;
         if (DAEMON_COMMAND.matcher(command).matches()) {
             List<String> shown = entry.output();
-            output = terminal.startDaemon(
-                    line,
-                    !shown.isEmpty()
-                            && WAITING_LINE.matcher(shown.get(shown.size() - 1)).matches());
+            boolean endsWaiting = !shown.isEmpty()
+                    && WAITING_LINE.matcher(shown.get(shown.size() - 1)).matches();
+            output = terminal.startDaemon(line, endsWaiting);
         } else {
             output = terminal.run(line);
             long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();

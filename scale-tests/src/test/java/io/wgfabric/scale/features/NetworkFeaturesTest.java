@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,10 +46,10 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
 
     /** Starts a TCP server that replies with the client's source address. */
     private void listen(NamespaceHost host, int port) {
-        var unused = host.spawn(
-                Map.of(),
-                cluster.logDirectory().resolve(host.name() + "-socat-" + port + ".log"),
-                List.of("socat", "TCP4-LISTEN:" + port + ",fork,reuseaddr", "SYSTEM:echo $SOCAT_PEERADDR"));
+        Path log = cluster.logDirectory().resolve(host.name() + "-socat-" + port + ".log");
+        List<String> command =
+                List.of("socat", "TCP4-LISTEN:" + port + ",fork,reuseaddr", "SYSTEM:echo $SOCAT_PEERADDR");
+        var unused = host.spawn(Map.of(), log, command);
         await(
                 "socat to listen on " + host,
                 () -> !host.sh("ss -Hltn sport $1", port).isEmpty());
@@ -136,13 +137,12 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
         cluster.runCliJson("policy", "set", policy.toString());
 
         // A single connection timeout could be due to a slow host, so wait for the packet filter itself.
-        table.addRow(
-                "policy set",
-                await(
-                        "db to install its packet filter",
-                        () -> db.run("nft", "list", "table", "inet", "wgfabric_wgf0")
-                                .out()
-                                .contains(Integer.toString(POSTGRES))));
+        Duration installTime = await("db to install its packet filter", () -> {
+            String rules =
+                    db.run("nft", "list", "table", "inet", "wgfabric_wgf0").out();
+            return rules.contains(Integer.toString(POSTGRES));
+        });
+        table.addRow("policy set", installTime);
         assertAccess(true, web, POSTGRES);
         assertAccess(false, web, HTTP);
         assertAccess(false, laptop, POSTGRES);
@@ -154,13 +154,7 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
     /** Asserts that both a real connection to the database and the policy explain API give the expected result. */
     private void assertAccess(boolean allowed, FabricNode client, int port) {
         String explain = "/v1/policy/explain?from=%s&to=%s&port=tcp/%d".formatted(client, db.v4(), port);
-        assertEquals(
-                allowed,
-                cluster.restClient()
-                        .sendWithRetry("GET", explain, null)
-                        .path("open")
-                        .asBoolean(),
-                explain);
+        assertEquals(allowed, policyAllows(explain), explain);
         if (allowed) {
             awaitConnection(client, db.v4(), port, client.v4());
         } else {
@@ -188,10 +182,7 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
                 "mesh topology", await("the direct path to be restored", () -> web.isDirect(db) && db.isDirect(web)));
     }
 
-    /**
-     * Verifies that a removed peer loses access even if it ignores its removal. The agent is stopped, as on a stolen
-     * laptop: it keeps its keys and tunnels and does not cooperate.
-     */
+    /** The agent is stopped, as on a stolen laptop, so the removed peer keeps its keys and tunnels. */
     @Order(6)
     @Test
     void removedPeerIsLockedOutWithoutItsCooperation() {
@@ -202,14 +193,12 @@ final class NetworkFeaturesTest extends NamespaceTestBase {
 
         cluster.runCliJson("node", "remove", laptop.name(), "--keep-token");
 
-        table.addRow(
-                "peer removed",
-                await(
-                        "all nodes to remove the laptop's key",
-                        () -> cluster.runningNodes().stream()
-                                .noneMatch(node -> node.host()
-                                        .sh("wg show $1 peers", FabricNode.INTERFACE)
-                                        .contains(key))));
+        Predicate<FabricNode> hasKey =
+                node -> node.host().sh("wg show $1 peers", FabricNode.INTERFACE).contains(key);
+        Duration removalTime = await(
+                "all nodes to remove the laptop's key",
+                () -> cluster.runningNodes().stream().noneMatch(hasKey));
+        table.addRow("peer removed", removalTime);
         assertEquals(NO_CONNECTION, connect(laptop, db.v4(), POSTGRES));
         assertFalse(laptop.reaches(cluster.manager().v4()));
         awaitConnection(web, db.v4(), POSTGRES, web.v4());

@@ -29,10 +29,7 @@ final class KernelBackendTest {
 
     private static final int BUILD_TIMEOUT_SECONDS = 300;
 
-    /**
-     * The maximum number of bytes that a peer may send during the scenario. A routing loop that re-encrypts one packet
-     * exceeds it within a second.
-     */
+    /** The most bytes that a peer may send during the test. A routing loop exceeds this within a second. */
     private static final long MAX_SENT_BYTES = 20_000_000;
 
     private static final String RESULT_PREFIX = "RESULT ";
@@ -53,7 +50,6 @@ final class KernelBackendTest {
         return output;
     }
 
-    /** Returns the values of the result lines, grouped by result name. */
     private static Map<String, List<String>> parseResults(Path output) throws IOException {
         Map<String, List<String>> results = new TreeMap<>();
         for (String line : Files.readAllLines(output)) {
@@ -73,13 +69,9 @@ final class KernelBackendTest {
         run(BUILD_TIMEOUT_SECONDS, launcher, "--version");
         Path coexistenceScripts = Path.of("target", "neighbours").toAbsolutePath();
         CoexistingSoftware.writeScripts(coexistenceScripts);
-        Path scriptDirectory = Path.of("src", "kernel").toAbsolutePath();
-        Path output = run(
-                TIMEOUT_SECONDS,
-                scriptDirectory.resolve("vm").toString(),
-                scriptDirectory.resolve("story").toString(),
-                coexistenceScripts.toString(),
-                launcher);
+        String vm = Path.of("src", "kernel", "vm").toAbsolutePath().toString();
+        String story = Path.of("src", "kernel", "story").toAbsolutePath().toString();
+        Path output = run(TIMEOUT_SECONDS, vm, story, coexistenceScripts.toString(), launcher);
         Map<String, List<String>> results = parseResults(output);
         results.forEach((name, values) -> System.out.println("kernel: " + name + " " + values));
         String log = String.join("\n", Files.readAllLines(output));

@@ -29,10 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("nat")
 final class NatTraversalTest extends NamespaceTestBase {
-    /**
-     * The longest acceptable outage in seconds. It allows up to 15 s to detect a dead path, plus time to try the new
-     * endpoint.
-     */
+    /** The longest acceptable outage: 15 s to detect a dead path, plus time to try the new endpoint. */
     private static final int MAX_OUTAGE_SECONDS = 20;
 
     /** The name of the only scenario in which the two peers never get a direct path. */
@@ -47,11 +44,7 @@ final class NatTraversalTest extends NamespaceTestBase {
         super(2, "scenario", "first reply", "direct", "pings");
     }
 
-    /**
-     * Adds a host, either behind a new NAT router or with a public address.
-     *
-     * @param mapping the NAT's mapping behavior, or null for a host with a public address
-     */
+    /** Adds a host behind a new NAT router, or with a public address if {@code mapping} is null. */
     private NamespaceHost addSite(@Nullable Mapping mapping) {
         NamespaceHost publicHost = addHost("r" + ++siteCount);
         if (mapping == null) {
@@ -61,10 +54,7 @@ final class NatTraversalTest extends NamespaceTestBase {
         return network.addBehind(publicHost, "n" + siteCount, "10.1." + siteCount + ".2");
     }
 
-    /**
-     * Joins two peers and counts the pings lost between them from the first reply until the given action ends. The
-     * second peer initiates the traffic.
-     */
+    /** Joins two peers and pings the first from the second until {@code event} has finished. */
     private PingStats connectPair(String scenario, NamespaceHost first, NamespaceHost second, Runnable event) {
         FabricNode firstPeer = cluster.addPeer(first);
         FabricNode secondPeer = cluster.addPeer(second);
@@ -84,10 +74,7 @@ final class NatTraversalTest extends NamespaceTestBase {
         await("both peers to use a direct path", this::isDirect);
     }
 
-    /**
-     * Returns an action that disrupts the two peers' direct path and waits until they are direct again. The direct path
-     * either survives or is restored after a period on the relay.
-     */
+    /** Returns an action that disrupts the direct path between two peers and waits until they use it again. */
     private Runnable disruptDirectPath(Runnable disruption) {
         return () -> {
             awaitDirect();
@@ -107,50 +94,39 @@ final class NatTraversalTest extends NamespaceTestBase {
     @CsvSource({"both public,,", "one behind a NAT,INDEPENDENT,", "one symmetric,,DEPENDENT"})
     void connectsDirectlyWithoutLossIfOnePeerIsPublic(
             String scenario, @Nullable Mapping firstMapping, @Nullable Mapping secondMapping) {
-        assertEquals(
-                0,
-                connectPair(scenario, addSite(firstMapping), addSite(secondMapping), this::awaitDirect)
-                        .lost());
+        PingStats stats = connectPair(scenario, addSite(firstMapping), addSite(secondMapping), this::awaitDirect);
+        assertEquals(0, stats.lost());
     }
 
     @Test
     @Tag("smoke")
     void connectsDirectlyThroughTwoNats() {
-        checkLatency(
-                "switch to a direct path between NATs",
-                1,
-                connectPair("both behind NATs", addSite(INDEPENDENT), addSite(INDEPENDENT), this::awaitDirect)
-                        .longestOutage());
+        PingStats stats =
+                connectPair("both behind NATs", addSite(INDEPENDENT), addSite(INDEPENDENT), this::awaitDirect);
+        checkLatency("switch to a direct path between NATs", 1, stats.longestOutage());
     }
 
     @Test
     @Tag("smoke")
     void relaysBetweenSymmetricNatsWithoutLoss() {
         Runnable assertStaysRelayed = () -> assertFalse(Await.poll(OBSERVATION_PERIOD, this::isDirect));
-        assertEquals(
-                0,
-                connectPair(RELAYED_SCENARIO, addSite(DEPENDENT), addSite(DEPENDENT), assertStaysRelayed)
-                        .lost());
+        PingStats stats = connectPair(RELAYED_SCENARIO, addSite(DEPENDENT), addSite(DEPENDENT), assertStaysRelayed);
+        assertEquals(0, stats.lost());
     }
 
     @Test
     void recoversFromNatReboot() {
         Runnable reboot = disruptDirectPath(() -> nats.get(1).reboot(INDEPENDENT));
-        checkLatency(
-                "NAT reboot",
-                MAX_OUTAGE_SECONDS,
-                connectPair("NAT reboot", addSite(INDEPENDENT), addSite(INDEPENDENT), reboot)
-                        .longestOutage());
+        PingStats stats = connectPair("NAT reboot", addSite(INDEPENDENT), addSite(INDEPENDENT), reboot);
+        checkLatency("NAT reboot", MAX_OUTAGE_SECONDS, stats.longestOutage());
     }
 
     @Test
     void recoversFromAddressChange() {
         NamespaceHost roamingHost = addSite(null);
         Runnable move = disruptDirectPath(() -> network.changeAddress(roamingHost, Address.parse("203.0.113.1")));
-        checkLatency(
-                "address change",
-                MAX_OUTAGE_SECONDS,
-                connectPair("address change", addSite(null), roamingHost, move).longestOutage());
+        PingStats stats = connectPair("address change", addSite(null), roamingHost, move);
+        checkLatency("address change", MAX_OUTAGE_SECONDS, stats.longestOutage());
     }
 
     @Test
@@ -160,11 +136,8 @@ final class NatTraversalTest extends NamespaceTestBase {
             nats.forEach(nat -> nat.reboot(INDEPENDENT));
             awaitDirect();
         };
-        checkLatency(
-                "switch after the NAT type changes",
-                MAX_OUTAGE_SECONDS,
-                connectPair("NATs stop being symmetric", addSite(DEPENDENT), addSite(DEPENDENT), change)
-                        .longestOutage());
+        PingStats stats = connectPair("NATs stop being symmetric", addSite(DEPENDENT), addSite(DEPENDENT), change);
+        checkLatency("switch after the NAT type changes", MAX_OUTAGE_SECONDS, stats.longestOutage());
     }
 
     @Test
@@ -173,11 +146,8 @@ final class NatTraversalTest extends NamespaceTestBase {
         NamespaceHost second = addSite(DEPENDENT);
         network.addAddress(first, Address.parse("2001:db8:1::" + siteCount));
         network.addAddress(second, Address.parse("2001:db8:2::" + siteCount));
-        checkLatency(
-                "switch to a direct IPv6 path",
-                1,
-                connectPair("symmetric, with IPv6", first, second, this::awaitDirect)
-                        .longestOutage());
+        PingStats stats = connectPair("symmetric, with IPv6", first, second, this::awaitDirect);
+        checkLatency("switch to a direct IPv6 path", 1, stats.longestOutage());
     }
 
     @Test

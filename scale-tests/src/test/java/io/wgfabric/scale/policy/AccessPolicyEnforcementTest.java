@@ -7,6 +7,7 @@ import io.wgfabric.api.net.Address;
 import io.wgfabric.scale.support.NamespaceTestBase;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.TestFiles;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -38,10 +39,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
               - {from: "node:laptop", to: "tag:db", deny: [tcp, udp]}
             """;
 
-    /**
-     * The nftables ruleset that drops direct WireGuard packets between peers. Its subnet contains all peers and no
-     * manager.
-     */
+    /** The nftables ruleset that drops direct WireGuard packets between peers, but not those to or from managers. */
     private static final String BLOCK_DIRECT_PATHS = """
             table inet lab-apart {
               chain between {
@@ -91,11 +89,8 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
         advertiseAndApprove(db, DB_SUBNETS);
         cluster.runCliJson("node", "tag", "web", "+web");
         cluster.runCliJson("node", "tag", "db", "+db");
-        cluster.runCliJson(
-                "policy",
-                "set",
-                TestFiles.write(network.directory().resolve("policy.yaml"), POLICY)
-                        .toString());
+        Path policy = TestFiles.write(network.directory().resolve("policy.yaml"), POLICY);
+        cluster.runCliJson("policy", "set", policy.toString());
         awaitPacketFilters();
     }
 
@@ -142,13 +137,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
         for (ConnectionProbe probe : probes) {
             String explainPath = "/v1/policy/explain?from=%s&to=%s&port=tcp/%d"
                     .formatted(probe.from(), probe.address(), probe.port());
-            assertEquals(
-                    probe.isAllowed(),
-                    cluster.restClient()
-                            .sendWithRetry("GET", explainPath, null)
-                            .path("open")
-                            .asBoolean(),
-                    explainPath);
+            assertEquals(probe.isAllowed(), policyAllows(explainPath), explainPath);
         }
         assertEnforcedDuringAllEvents("mesh with exit node");
     }
@@ -171,10 +160,7 @@ final class AccessPolicyEnforcementTest extends NamespaceTestBase {
         assertEnforcedDuringAllEvents("hubs");
     }
 
-    /**
-     * Waits until no pair of peers has a direct path. Drops the internet probes, because exit node traffic cannot be
-     * relayed.
-     */
+    /** Waits until all peers are relayed. Drops the internet probes, because exit node traffic cannot be relayed. */
     private void awaitNoDirectPaths() {
         probes.removeIf(probe -> probe.to().equals("internet"));
         await(

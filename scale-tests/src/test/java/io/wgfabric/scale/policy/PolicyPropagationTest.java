@@ -5,7 +5,6 @@ import io.wgfabric.simulation.cluster.FabricCluster;
 import io.wgfabric.simulation.cluster.FabricNode;
 import io.wgfabric.simulation.machine.Await;
 import io.wgfabric.simulation.machine.Durations;
-import io.wgfabric.simulation.machine.ExternalCommands;
 import io.wgfabric.simulation.machine.TestFiles;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,11 +42,8 @@ final class PolicyPropagationTest extends NamespaceTestBase {
         cluster.addPeers(PEERS);
         cluster.awaitMesh().requireComplete();
         cluster.peers().forEach(peer -> {
-            var unused = peer.host()
-                    .spawn(
-                            Map.of(),
-                            monitorLog(peer),
-                            ExternalCommands.args("stdbuf", "-oL", "nft", "monitor", "rules"));
+            List<String> monitor = List.of("stdbuf", "-oL", "nft", "monitor", "rules");
+            var unused = peer.host().spawn(Map.of(), monitorLog(peer), monitor);
         });
     }
 

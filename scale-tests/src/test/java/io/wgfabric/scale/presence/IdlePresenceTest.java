@@ -35,7 +35,6 @@ final class IdlePresenceTest extends NamespaceTestBase {
         cluster.awaitMesh();
     }
 
-    /** Returns the total number of heartbeats that the managers have received. */
     private double heartbeatCount() {
         return cluster.managers().stream()
                 .flatMap(manager -> cluster.restClient()
@@ -61,23 +60,22 @@ final class IdlePresenceTest extends NamespaceTestBase {
         return names;
     }
 
+    private boolean allOnline() {
+        return nodesWithStatus(cluster.managers(), status -> !status.equals("online"))
+                .isEmpty();
+    }
+
     @Test
     @Order(1)
     void nodesStayOnlineWithFewHeartbeats() {
-        await(
-                "all nodes to be online",
-                () -> nodesWithStatus(cluster.managers(), status -> !status.equals("online"))
-                        .isEmpty());
+        await("all nodes to be online", this::allOnline);
         int nodeCount = cluster.nodes().size();
         double[] heartbeatsPerNode = {0};
         // A node that is not idle sends five heartbeats in this interval, plus one or two to a second manager.
         Await.until("the heartbeat rate to drop to one per interval to each of two managers", () -> {
             double before = heartbeatCount();
             assertFalse(
-                    Await.poll(
-                            NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL,
-                            () -> !nodesWithStatus(cluster.managers(), status -> !status.equals("online"))
-                                    .isEmpty()),
+                    Await.poll(NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> !allOnline()),
                     "all nodes must stay online");
             heartbeatsPerNode[0] = (heartbeatCount() - before) / nodeCount;
             return heartbeatsPerNode[0] <= 2.5;
@@ -130,12 +128,11 @@ final class IdlePresenceTest extends NamespaceTestBase {
         List<FabricNode> survivors = cluster.managers().subList(1, 3);
         lostManager.disconnect();
         Set<String> offline = new TreeSet<>();
-        assertFalse(
-                Await.poll(NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> {
-                    offline.addAll(nodesWithStatus(survivors, "offline"::equals));
-                    return offline.stream().anyMatch(name -> !name.equals(lostManager.name()));
-                }),
-                offline::toString);
+        boolean peerWentOffline = Await.poll(NodePresenceTracker.IDLE_HEARTBEAT_INTERVAL, () -> {
+            offline.addAll(nodesWithStatus(survivors, "offline"::equals));
+            return offline.stream().anyMatch(name -> !name.equals(lostManager.name()));
+        });
+        assertFalse(peerWentOffline, offline::toString);
         assertEquals(Set.of(lostManager.name()), offline);
     }
 }

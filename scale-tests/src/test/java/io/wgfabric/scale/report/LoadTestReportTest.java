@@ -1,5 +1,7 @@
 package io.wgfabric.scale.report;
 
+import static io.wgfabric.scale.report.LoadTestReport.HTML_FILE;
+import static io.wgfabric.scale.report.LoadTestReport.SUMMARY_FILE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -46,7 +48,7 @@ class LoadTestReportTest {
     }
 
     private JsonNode readSummary() throws IOException {
-        return Json.mapper().readTree(Files.readString(directory.resolve(LoadTestReport.SUMMARY_FILE)));
+        return Json.mapper().readTree(Files.readString(directory.resolve(SUMMARY_FILE)));
     }
 
     private static List<Element> elements(Document page, String tag) {
@@ -129,15 +131,8 @@ class LoadTestReportTest {
             Set<String> names = files.filter(Files::isRegularFile)
                     .map(file -> directory.relativize(file).toString())
                     .collect(Collectors.toCollection(TreeSet::new));
-            assertEquals(
-                    new TreeSet<>(Set.of(
-                            "a-b.hgrm",
-                            "a-b-2.hgrm",
-                            "a.hgrm",
-                            "series.hgrm",
-                            LoadTestReport.HTML_FILE,
-                            LoadTestReport.SUMMARY_FILE)),
-                    names);
+            Set<String> expected = Set.of("a-b.hgrm", "a-b-2.hgrm", "a.hgrm", "series.hgrm", HTML_FILE, SUMMARY_FILE);
+            assertEquals(expected, names);
         }
     }
 
@@ -224,11 +219,8 @@ class LoadTestReportTest {
         assertThrows(IllegalArgumentException.class, () -> series.record(Duration.ofNanos(-1)));
         assertThrows(IllegalArgumentException.class, () -> series.record(LatencySeries.MAX_LATENCY.plusNanos(1)));
         assertThrows(IllegalArgumentException.class, () -> ReachabilityMatrix.builder(List.of("a", "a")));
-        assertThrows(
-                IllegalArgumentException.class,
-                () -> ReachabilityMatrix.builder(List.of("a")).addUnreachable("a", "b"));
-        assertThrows(
-                IllegalArgumentException.class,
-                () -> ReachabilityMatrix.builder(List.of("a")).addUnreachable("a", "a"));
+        ReachabilityMatrix.Builder matrix = ReachabilityMatrix.builder(List.of("a"));
+        assertThrows(IllegalArgumentException.class, () -> matrix.addUnreachable("a", "b"));
+        assertThrows(IllegalArgumentException.class, () -> matrix.addUnreachable("a", "a"));
     }
 }

@@ -1,5 +1,6 @@
 package io.wgfabric.scale.report;
 
+import io.wgfabric.scale.report.NodeTimelineEvent.EventType;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,11 +15,7 @@ final class SampleReports {
 
     private SampleReports() {}
 
-    /**
-     * Writes a large and a small sample report.
-     *
-     * @param args the output directory
-     */
+    /** Writes a large and a small sample report to the directory given as the argument. */
     public static void main(String[] args) throws IOException {
         Path directory = Path.of(args[0]);
         System.out.println(large().write(directory.resolve("large")));
@@ -38,22 +35,16 @@ final class SampleReports {
         for (int i = 0; i < names.size(); i++) {
             double joined = i * 0.45 + random.nextDouble();
             Duration start = millis(joined * 1e3);
-            report.recordEvent(start, NodeTimelineEvent.EventType.STARTED, names.get(i));
-            report.recordEvent(
-                    start.plusMillis(2_000 + random.nextInt(800)), NodeTimelineEvent.EventType.JOINED, names.get(i));
-            report.recordEvent(
-                    start.plusMillis(3_000 + random.nextInt(1_800)),
-                    NodeTimelineEvent.EventType.FIRST_HANDSHAKE,
-                    names.get(i));
-            report.recordEvent(
-                    start.plusMillis(3_600 + random.nextInt(4_000)),
-                    NodeTimelineEvent.EventType.FIRST_PING,
-                    names.get(i));
+            String name = names.get(i);
+            report.recordEvent(start, EventType.STARTED, name);
+            report.recordEvent(start.plusMillis(2_000 + random.nextInt(800)), EventType.JOINED, name);
+            report.recordEvent(start.plusMillis(3_000 + random.nextInt(1_800)), EventType.FIRST_HANDSHAKE, name);
+            report.recordEvent(start.plusMillis(3_600 + random.nextInt(4_000)), EventType.FIRST_PING, name);
         }
-        report.recordEvent(Duration.ofSeconds(64), NodeTimelineEvent.EventType.KILLED, "m1");
-        report.recordEvent(Duration.ofSeconds(66), NodeTimelineEvent.EventType.REVOKED, "token 4711");
-        report.recordEvent(Duration.ofSeconds(70), NodeTimelineEvent.EventType.ROTATED, "peer-7");
-        report.recordEvent(Duration.ofSeconds(83), NodeTimelineEvent.EventType.RESTARTED, "m1");
+        report.recordEvent(Duration.ofSeconds(64), EventType.KILLED, "m1");
+        report.recordEvent(Duration.ofSeconds(66), EventType.REVOKED, "token 4711");
+        report.recordEvent(Duration.ofSeconds(70), EventType.ROTATED, "peer-7");
+        report.recordEvent(Duration.ofSeconds(83), EventType.RESTARTED, "m1");
         for (int number = 1; number <= 8; number++) {
             LatencySeries series = report.series("series " + number + ": process start → first ping");
             for (int i = 0; i < Math.pow(4, number); i++) {
@@ -62,11 +53,8 @@ final class SampleReports {
         }
         ReachabilityMatrix.Builder matrix = ReachabilityMatrix.builder(names);
         names.stream().filter(name -> !name.equals("peer-40")).forEach(name -> matrix.addUnreachable("peer-40", name));
-        report.addReachability(
-                "while m1 is down",
-                matrix.addUnreachable("peer-3", "peer-90")
-                        .addUnreachable("m1", "m2")
-                        .build());
+        matrix.addUnreachable("peer-3", "peer-90").addUnreachable("m1", "m2");
+        report.addReachability("while m1 is down", matrix.build());
         report.addSystemInfo();
         for (int manager = 1; manager <= 3; manager++) {
             report.addEntry("m" + manager, "idle memory", 141.2 + manager, "MiB");
@@ -81,7 +69,7 @@ final class SampleReports {
         List<String> names = nodeNames(2);
         LatencySeries series = report.series("join");
         for (int i = 0; i < names.size(); i++) {
-            report.recordEvent(Duration.ofSeconds(i), NodeTimelineEvent.EventType.JOINED, names.get(i));
+            report.recordEvent(Duration.ofSeconds(i), EventType.JOINED, names.get(i));
             series.record(Duration.ofMillis(800 + 37L * i));
         }
         report.addReachability(

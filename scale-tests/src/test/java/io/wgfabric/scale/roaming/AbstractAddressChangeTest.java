@@ -18,10 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Verifies that a manager and two peers reconnect after one of their hosts abruptly changes its IP address. */
 abstract class AbstractAddressChangeTest extends NamespaceTestBase {
-    /**
-     * The number of times that the address change is repeated. {@code -Daddress.rounds=20} produces the table in
-     * docs/NEIGHBOURS.md.
-     */
+    /** The number of address changes. {@code -Daddress.rounds=20} produces the table in docs/NEIGHBOURS.md. */
     private static final int ROUNDS = Integer.getInteger("address.rounds", 3);
 
     private static final String MANAGER_HOSTNAME = "managers.example";
@@ -41,10 +38,8 @@ abstract class AbstractAddressChangeTest extends NamespaceTestBase {
                 "max");
         this.useHostname = useHostname;
         hosts.forEach(host -> host.setHostsEntry(MANAGER_HOSTNAME, manager.address()));
-        manager.launch(
-                null,
-                "--advertise",
-                useHostname ? MANAGER_HOSTNAME : manager.address().toString());
+        String advertised = useHostname ? MANAGER_HOSTNAME : manager.address().toString();
+        manager.launch(null, "--advertise", advertised);
         manager.awaitReady();
         hosts.stream().skip(1).forEach(cluster::addPeer);
         installCleartextCounter(network.backbone(), manager);

@@ -17,10 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Verifies that two peers fail over to a relay and back when a firewall at one end blocks their direct path. */
 @Tag("roaming")
 final class DirectPathFailoverTest extends NamespaceTestBase {
-    /**
-     * The number of times that the failover is repeated. {@code -Ddirect.rounds=20} produces the table in
-     * docs/DATAPLANE.md.
-     */
+    /** The number of failovers. {@code -Ddirect.rounds=20} produces the table in docs/DATAPLANE.md. */
     private static final int ROUNDS = Integer.getInteger("direct.rounds", 4);
 
     private static final Duration PING_INTERVAL = Duration.ofMillis(50);
@@ -28,10 +25,7 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
     /** The number of ping replies after which an agent has noticed the traffic. An idle agent checks only every 5 s. */
     private static final int WARM_UP_REPLIES = 110;
 
-    /**
-     * The nftables ruleset that blocks the direct WireGuard path. It drops packets before connection tracking, so that
-     * established flows are blocked too.
-     */
+    /** The nftables ruleset that blocks the direct WireGuard path, including established flows. */
     private static final String DROP_RULES = """
             table inet lab-between {
               chain cut {
@@ -90,12 +84,9 @@ final class DirectPathFailoverTest extends NamespaceTestBase {
     }
 
     private Duration blockDirectPath(FabricNode blockingNode, boolean incoming) {
-        blockingNode
-                .host()
-                .nft(DROP_RULES.formatted(
-                        incoming ? "prerouting" : "output",
-                        incoming ? "saddr" : "daddr",
-                        (blockingNode == a ? b : a).address()));
+        String hook = incoming ? "prerouting" : "output";
+        FabricNode other = blockingNode == a ? b : a;
+        blockingNode.host().nft(DROP_RULES.formatted(hook, incoming ? "saddr" : "daddr", other.address()));
         return await("both peers to abandon the blocked direct path", () -> !a.isDirect(b) && !b.isDirect(a));
     }
 

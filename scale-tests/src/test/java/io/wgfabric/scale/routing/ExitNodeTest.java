@@ -28,10 +28,7 @@ final class ExitNodeTest extends NamespaceTestBase {
     private static final Address WEB_V6 = Address.parse("2001:db8:77::2");
     private static final String DEFAULT_ROUTES = "0.0.0.0/0,::/0";
 
-    /**
-     * The nftables ruleset that counts packets that leak over the peer's uplink. It counts everything except WireGuard
-     * and traffic to managers.
-     */
+    /** The nftables ruleset that counts packets on the peer's uplink, except WireGuard and traffic to managers. */
     private static final String LEAK_COUNTERS = """
             table inet lab-leak {
               chain out {
@@ -93,11 +90,8 @@ final class ExitNodeTest extends NamespaceTestBase {
     }
 
     private boolean hasStatus(FabricNode node, String status) {
-        return cluster.restClient()
-                .get("/v1/nodes/" + node)
-                .path("status")
-                .asString("")
-                .equals(status);
+        var json = cluster.restClient().get("/v1/nodes/" + node);
+        return json.path("status").asString("").equals(status);
     }
 
     /**

@@ -57,10 +57,8 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     @Order(1)
     @Test
     void spokesCommunicateThroughHub() {
-        assertEquals(
-                0,
-                pingDuring("steady state", () -> Await.sleep(Duration.ofSeconds(3)))
-                        .lost());
+        PingStats stats = pingDuring("steady state", () -> Await.sleep(Duration.ofSeconds(3)));
+        assertEquals(0, stats.lost());
     }
 
     @Order(2)
@@ -70,11 +68,8 @@ final class HubAndSpokeTest extends NamespaceTestBase {
         assertFalse(spoke.reaches(printer));
         approveRoutes(router, "10.3.1.0/24");
         table.addRow("spoke subnet route approved", spoke.machine().awaitPing(printer));
-        assertEquals(
-                0,
-                spoke.startPing(printer)
-                        .measureDuring(() -> cluster.rotateKeys(router))
-                        .lost());
+        PingStats stats = spoke.startPing(printer).measureDuring(() -> cluster.rotateKeys(router));
+        assertEquals(0, stats.lost());
     }
 
     @Order(3)
@@ -85,12 +80,8 @@ final class HubAndSpokeTest extends NamespaceTestBase {
                 network.addBehind(hub.host(), "secret", "10.4.1.2").address();
         String allowed = String.join(",", ExternalCommands.args(spoke.allowedIps(hub), unapprovedHost));
         pingDuring("route to an unapproved subnet", () -> {
-            spoke.host()
-                    .sh(
-                            "ip route replace $1 dev wgf0; wg set wgf0 peer $2 allowed-ips $3",
-                            unapprovedHost,
-                            hub.publicKey(),
-                            allowed);
+            String script = "ip route replace $1 dev wgf0; wg set wgf0 peer $2 allowed-ips $3";
+            spoke.host().sh(script, unapprovedHost, hub.publicKey(), allowed);
             assertFalse(spoke.reaches(unapprovedHost));
         });
     }
@@ -98,16 +89,11 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     @Order(4)
     @Test
     void keyRotationLosesNoPackets() {
-        assertEquals(
-                0,
-                pingDuring("spoke key rotation", () -> cluster.rotateKeys(spoke))
-                        .lost());
-        assertEquals(
-                0,
-                pingDuring(
-                                "hub key rotation",
-                                () -> cluster.rotateKeys(activeHub().orElseThrow()))
-                        .lost());
+        PingStats spokeRotation = pingDuring("spoke key rotation", () -> cluster.rotateKeys(spoke));
+        assertEquals(0, spokeRotation.lost());
+        PingStats hubRotation = pingDuring(
+                "hub key rotation", () -> cluster.rotateKeys(activeHub().orElseThrow()));
+        assertEquals(0, hubRotation.lost());
     }
 
     @Order(5)
@@ -115,10 +101,8 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     void failsOverToAnotherHubAndBack() {
         FabricNode primaryHub = activeHub().orElseThrow();
         // Both ends switch hubs after three lost echo requests and 8 s without traffic.
-        checkLatency(
-                "hub failover",
-                20,
-                pingDuring("hub disconnected", primaryHub::disconnect).longestOutage());
+        PingStats failover = pingDuring("hub disconnected", primaryHub::disconnect);
+        checkLatency("hub failover", 20, failover.longestOutage());
         pingDuring("hub reconnected", () -> {
             primaryHub.reconnect();
             await(
@@ -130,16 +114,10 @@ final class HubAndSpokeTest extends NamespaceTestBase {
     @Order(6)
     @Test
     void switchesTopologyUnderTraffic() {
-        checkLatency(
-                "switch from hub to mesh",
-                2,
-                pingDuring("switch from hub to mesh", () -> switchTopology("mesh"))
-                        .longestOutage());
-        checkLatency(
-                "switch from mesh to hub",
-                2,
-                pingDuring("switch from mesh to hub", () -> switchTopology("hub"))
-                        .longestOutage());
+        PingStats toMesh = pingDuring("switch from hub to mesh", () -> switchTopology("mesh"));
+        checkLatency("switch from hub to mesh", 2, toMesh.longestOutage());
+        PingStats toHub = pingDuring("switch from mesh to hub", () -> switchTopology("hub"));
+        checkLatency("switch from mesh to hub", 2, toHub.longestOutage());
     }
 
     @Order(7)

@@ -36,13 +36,9 @@ final class SubnetRouterFailoverTest extends NamespaceTestBase {
         super(1, "active router", "rounds", "median outage", "max outage", "packets lost on recovery");
         lan.sh("ip link del eth0; ip link add switch up type bridge; ip addr add $1/24 dev switch", PRINTER);
         for (FabricNode router : routers) {
-            ExternalCommands.runChecked(
-                    "sh",
-                    "-c",
-                    "ip -n $0 link add $1 up master switch type veth peer name lan netns $2",
-                    lan.namespace(),
-                    router.name(),
-                    router.host().namespace());
+            String script = "ip -n $0 link add $1 up master switch type veth peer name lan netns $2";
+            String routerNamespace = router.host().namespace();
+            ExternalCommands.runChecked("sh", "-c", script, lan.namespace(), router.name(), routerNamespace);
             router.host().sh("ip addr add 10.3.1.$1/24 dev lan; ip link set lan up", routers.indexOf(router) + 1);
             router.runCli("peer", "advertise-routes", SITE_SUBNET);
             System.out.print(cluster.manager().runCli("node", "routes", router, "--approve", SITE_SUBNET, "--standby"));

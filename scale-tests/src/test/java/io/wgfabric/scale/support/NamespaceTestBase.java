@@ -68,7 +68,6 @@ public abstract class NamespaceTestBase {
         return host.address();
     }
 
-    /** Advertises subnet routes from a node and approves them. */
     protected final void advertiseAndApprove(FabricNode router, Object subnets) {
         router.runCli("peer", "advertise-routes", subnets);
         approveRoutes(router, subnets);
@@ -82,19 +81,21 @@ public abstract class NamespaceTestBase {
     protected final boolean receivesNetmapUpdate(List<FabricNode> nodes) {
         String name = "news" + System.nanoTime();
         cluster.runCliJson("dns", "add", name, "CNAME", "m1");
-        return Await.poll(
-                TIMEOUT,
-                () -> nodes.stream()
-                        .allMatch(node ->
-                                TestFiles.read(node.host().dataDirectory().resolve("netmap.jws"), 0)
-                                                .contains(name)
-                                        || node.host().readFile("/etc/hosts").contains(name)));
+        return Await.poll(TIMEOUT, () -> nodes.stream().allMatch(node -> knowsName(node, name)));
     }
 
-    /**
-     * Counts packets with overlay addresses that cross the underlay network, or leave a host, outside the WireGuard
-     * tunnels.
-     */
+    private static boolean knowsName(FabricNode node, String name) {
+        String netmap = TestFiles.read(node.host().dataDirectory().resolve("netmap.jws"), 0);
+        return netmap.contains(name) || node.host().readFile("/etc/hosts").contains(name);
+    }
+
+    /** Returns whether a request to the policy explain API says that the connection is allowed. */
+    protected final boolean policyAllows(String explainPath) {
+        var explanation = cluster.restClient().sendWithRetry("GET", explainPath, null);
+        return explanation.path("open").asBoolean();
+    }
+
+    /** Starts counting packets with overlay addresses that travel outside the WireGuard tunnels. */
     protected final void installCleartextCounter(NamespaceHost host, FabricNode node) {
         String hook = host == network.backbone() ? "prerouting priority -400" : "postrouting priority 400";
         host.nft("""

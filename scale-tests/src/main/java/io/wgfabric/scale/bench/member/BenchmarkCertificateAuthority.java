@@ -45,7 +45,6 @@ public final class BenchmarkCertificateAuthority {
     private final X509Certificate caCertificate;
     private int nextSerial = 1;
 
-    /** Creates a CA that writes certificates and keys to the given directory. */
     public BenchmarkCertificateAuthority(Path directory) throws IOException {
         this.directory = Files.createDirectories(directory);
         try {
@@ -72,11 +71,7 @@ public final class BenchmarkCertificateAuthority {
         return directory.resolve(member + ".key");
     }
 
-    /**
-     * Writes a member's key and certificate, as PEM for etcd and as PKCS #12 for {@link #sslContext}.
-     *
-     * @param address the member's IP address; etcd rejects the certificate from any other address
-     */
+    /** Writes a member's key and certificate as PEM and PKCS #12. etcd accepts them only from {@code address}. */
     public void issue(String member, String address) throws IOException {
         KeyPair memberKeys = KeyPairs.generateP256();
         try (OutputStream out = Files.newOutputStream(keyStoreFile(directory, member))) {
@@ -93,7 +88,6 @@ public final class BenchmarkCertificateAuthority {
         }
     }
 
-    /** Loads the TLS context of a member whose certificate has been issued. */
     static SSLContext sslContext(Path directory, String member) throws IOException {
         try (InputStream in = Files.newInputStream(keyStoreFile(directory, member))) {
             KeyStore keyStore = KeyStore.getInstance("PKCS12");
@@ -115,11 +109,7 @@ public final class BenchmarkCertificateAuthority {
         return directory.resolve(member + ".p12");
     }
 
-    /**
-     * Creates a certificate signed by this CA.
-     *
-     * @param address the member's IP address, or null for the CA certificate
-     */
+    /** Creates a member certificate for an IP address, or the CA certificate if {@code address} is null. */
     private X509Certificate createCertificate(X500Name subject, KeyPair subjectKeys, @Nullable String address)
             throws GeneralSecurityException, OperatorCreationException, IOException {
         Instant now = Instant.now();

@@ -4,14 +4,11 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
- * The configuration of one benchmark cluster member, passed to its process as arguments.
- *
- * @param peers the addresses of all members, in {@link #id} order
- * @param index this member's position in {@code peers}
- * @param clientAddress the address on which it serves clients
- * @param keyDirectory the directory of the CA
+ * The command-line configuration of one benchmark cluster member. {@code index} is its position in {@code peers}, which
+ * lists all members.
  */
 public record BenchmarkMemberConfig(
         List<InetSocketAddress> peers,
@@ -43,12 +40,11 @@ public record BenchmarkMemberConfig(
     }
 
     public static BenchmarkMemberConfig parse(String[] arguments) {
-        List<InetSocketAddress> peers = new ArrayList<>();
-        for (int i = 4; i < arguments.length; i++) {
-            peers.add(parseAddress(arguments[i]));
-        }
         return new BenchmarkMemberConfig(
-                List.copyOf(peers),
+                Stream.of(arguments)
+                        .skip(4)
+                        .map(BenchmarkMemberConfig::parseAddress)
+                        .toList(),
                 Integer.parseInt(arguments[0]),
                 parseAddress(arguments[1]),
                 Path.of(arguments[2]),

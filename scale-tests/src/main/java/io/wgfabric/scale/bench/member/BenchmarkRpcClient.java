@@ -74,7 +74,6 @@ public final class BenchmarkRpcClient implements BenchmarkWriteClient {
         return call(BenchmarkRpcServer.APPEND, value);
     }
 
-    /** Sends a request and waits for the response. */
     public String call(byte type, String body, Duration timeout) throws IOException {
         try {
             return new String(call(type, body.getBytes(UTF_8)).get(timeout.toMillis(), TimeUnit.MILLISECONDS), UTF_8);

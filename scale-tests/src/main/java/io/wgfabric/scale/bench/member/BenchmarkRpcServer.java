@@ -22,9 +22,7 @@ public final class BenchmarkRpcServer {
     public interface LogBackend {
         CompletionStage<byte[]> append(byte[] command) throws Exception;
 
-        /**
-         * Returns a status line that starts with the member's role. {@code WriteProbeLog} parses the remaining fields.
-         */
+        /** Returns a status line that starts with the member's Raft role, as {@code WriteProbeLog} parses it. */
         String status();
 
         CompletionStage<Void> addVoter(String member);
@@ -38,7 +36,6 @@ public final class BenchmarkRpcServer {
         this.serverSocket = serverSocket;
     }
 
-    /** Starts serving on a daemon thread. */
     public static void serve(InetSocketAddress address, LogBackend backend) throws IOException {
         ServerSocket serverSocket = new ServerSocket();
         serverSocket.setReuseAddress(true);

@@ -13,9 +13,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A jetcd client for a single etcd member. Puts cycle through a small set of keys so that the key index stays small.
- */
+/** A jetcd client for a single etcd member. Puts cycle through a few keys to keep the key index small. */
 public final class EtcdClient implements BenchmarkWriteClient {
     private static final int KEY_COUNT = 256;
 
@@ -25,11 +23,7 @@ public final class EtcdClient implements BenchmarkWriteClient {
     private final ByteSequence[] keys = new ByteSequence[KEY_COUNT];
     private final AtomicInteger nextKey = new AtomicInteger();
 
-    /**
-     * Creates a client that never fails over to another member.
-     *
-     * @param endpoint {@code http://HOST:PORT}
-     */
+    /** Creates a client for {@code http://HOST:PORT} that never fails over to another member. */
     public EtcdClient(String endpoint) {
         this.endpoint = endpoint;
         this.client = Client.builder()
@@ -49,7 +43,6 @@ public final class EtcdClient implements BenchmarkWriteClient {
         return kv.put(keys[Math.floorMod(nextKey.getAndIncrement(), KEY_COUNT)], ByteSequence.from(value));
     }
 
-    /** Returns whether this member is the leader, or false if it does not respond. */
     public boolean isLeader() {
         StatusResponse status = status();
         return status != null
@@ -57,7 +50,6 @@ public final class EtcdClient implements BenchmarkWriteClient {
                 && status.getLeader() == status.getHeader().getMemberId();
     }
 
-    /** Returns this member's status, or null if it does not respond. */
     public @Nullable StatusResponse status() {
         try {
             return client.getMaintenanceClient().statusMember(endpoint).get(1, TimeUnit.SECONDS);

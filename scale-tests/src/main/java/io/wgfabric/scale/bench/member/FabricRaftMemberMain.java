@@ -11,13 +11,9 @@ import java.util.function.Supplier;
 import org.jgroups.View;
 import org.jgroups.util.NameCache;
 
-/**
- * Runs one member of the fabric's Raft log for benchmarks, with default settings, mutual TLS and a counter as its state
- * machine.
- */
+/** Runs one member of the fabric's Raft log for benchmarks, with mutual TLS and a counter as state machine. */
 public final class FabricRaftMemberMain {
     private static final Duration APPEND_TIMEOUT = Duration.ofSeconds(10);
-    /** The timeout for adding a voter, which includes member discovery and the new voter's catch-up. */
     private static final Duration ADD_VOTER_TIMEOUT = Duration.ofSeconds(50);
 
     private FabricRaftMemberMain() {}
@@ -52,11 +48,7 @@ public final class FabricRaftMemberMain {
         }
     }
 
-    /**
-     * Runs the member until it is killed. Member 0 bootstraps the cluster.
-     *
-     * @param arguments see {@link BenchmarkMemberConfig#toArguments}
-     */
+    /** Runs the member with the arguments from {@link BenchmarkMemberConfig#toArguments}. Member 0 bootstraps. */
     public static void main(String[] arguments) throws Exception {
         BenchmarkMemberConfig config = BenchmarkMemberConfig.parse(arguments);
         JGroupsLog.Builder builder = JGroupsLog.builder()

@@ -66,11 +66,7 @@ public final class UpstreamRaftMemberMain {
         }
     }
 
-    /**
-     * Runs the member until it is killed.
-     *
-     * @param arguments see {@link BenchmarkMemberConfig#toArguments}
-     */
+    /** Runs the member with the arguments from {@link BenchmarkMemberConfig#toArguments}. */
     public static void main(String[] arguments) throws Exception {
         BenchmarkMemberConfig config = BenchmarkMemberConfig.parse(arguments);
         Files.createDirectories(config.dataDirectory());
